@@ -101,10 +101,10 @@ public static class Limits
     /// <summary>The share of the heap that the buffers of clients that do not read may take together.</summary>
     public const int UnreadOutputPercent = 25;
 
-    /// <summary>The free disk space that files with unread output must leave.</summary>
+    /// <summary>The free disk space that files with spilled client buffers must leave.</summary>
     public const int SpillFreeDiskBytesMin = 1024 * 1024 * 1024;
 
-    /// <summary>Open files with unread output. More could leave the store without file descriptors.</summary>
+    /// <summary>Open files with spilled client buffers. More could leave the store without file descriptors.</summary>
     public const int SpillFilesMax = 2048;
 
     /// <summary>All buffers of a client count towards eviction once it has been stalled for this long; sooner if others compete for

@@ -18,6 +18,9 @@ internal enum Step
     /// <summary>There is no memory for the reply of a read: dispatch it again when it has its turn.</summary>
     Deferred,
 
+    /// <summary>The request is on disk: load and dispatch it when it has its turn.</summary>
+    Spilled,
+
     /// <summary>Replies have piled up, or one comes later: send them, then go on.</summary>
     Send,
 

@@ -10,10 +10,14 @@ internal sealed class BufferAccount(BufferBudget budget)
     private Gauge _input;
     private Gauge _reply;
     private Gauge _queued;
+    private long _spilledInputBytes;
     private int _idleBytes;
 
     /// <summary>Commands that have been received and have not ended.</summary>
     public long InputBytes => _input.Bytes;
+
+    /// <summary>The part of the input that is in memory.</summary>
+    public long ResidentInputBytes => _input.Bytes - _spilledInputBytes;
 
     /// <summary>The reply that is being produced, and those that wait for the client to read.</summary>
     public long OutputBytes => _reply.Bytes + _queued.Bytes;
@@ -36,8 +40,15 @@ internal sealed class BufferAccount(BufferBudget budget)
     /// <summary>How often all that the client had sent was answered.</summary>
     public long RoundTrips { get; set; }
 
-    public void SetInput(long bytes)
+    public void SetInput(long residentBytes, long spilledBytes)
     {
+        if (spilledBytes != _spilledInputBytes)
+        {
+            budget.CountSpilledInput(spilledBytes - _spilledInputBytes);
+            _spilledInputBytes = spilledBytes;
+        }
+
+        long bytes = residentBytes + spilledBytes;
         if (bytes != _input.Bytes)
         {
             budget.CountInput(_input.Set(bytes, budget));
@@ -72,7 +83,7 @@ internal sealed class BufferAccount(BufferBudget budget)
     /// <summary>The loop has ended. Queued output counts until it is sent or discarded.</summary>
     public void Close()
     {
-        SetInput(0);
+        SetInput(0, 0);
         SetReply(0);
         TryKeep(0);
         budget.CancelWait(this);

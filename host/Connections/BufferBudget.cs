@@ -14,6 +14,7 @@ internal sealed class BufferBudget
     private bool _admitsOldest;
     private volatile int _waitingCount;
     private long _inputBytes;
+    private long _spilledInputBytes;
     private long _outputBytes;
     private long _idleBytes;
 
@@ -30,7 +31,7 @@ internal sealed class BufferBudget
 
     public LargeRequestQueue LargeRequests { get; }
 
-    public OutputSpill Spill { get; } = new();
+    public BufferSpill Spill { get; } = new();
 
     /// <summary>What clients that do not read may hold together.</summary>
     public long Limit => Room.Capacity / 100 * Limits.UnreadOutputPercent;
@@ -67,22 +68,33 @@ internal sealed class BufferBudget
     /// <summary>The commands that wait for memory for their reply.</summary>
     public int WaitingCount => _waitingCount;
 
-    /// <summary>The counterpart of <see cref="Limit"/> that only slows clients down and spills their output.</summary>
+    /// <summary>The counterpart of <see cref="Limit"/> that only slows clients down and spills their buffers.</summary>
     private long SoftLimit => Math.Min(Limit, HeapShareBytes() / 100 * Limits.UnreadOutputPercent);
 
     /// <summary>Above this, what cannot wait is refused.</summary>
     private long RefusalBytes => Limit + (Limit / 2);
 
+    private long ResidentInputBytes => Volatile.Read(ref _inputBytes) - Volatile.Read(ref _spilledInputBytes);
+
     /// <summary>Whether a client's large request has to join <see cref="LargeRequests"/>.</summary>
-    public bool IsInputFullFor(BufferAccount account) => Volatile.Read(ref _inputBytes) - account.InputBytes > SoftLimit / 4;
+    public bool IsInputFullFor(BufferAccount account) => ResidentInputBytes - account.ResidentInputBytes > SoftLimit / 4;
+
+    /// <summary>Whether a client's unfinished request has to wait on disk, because stalled senders have passed <see cref="LargeRequests"/>.
+    /// </summary>
+    public bool MustSpillRequest(BufferAccount account) => SoftLimit < Limit && ResidentInputBytes - account.ResidentInputBytes > SoftLimit / 2;
+
+    /// <summary>Whether a client's commands that cannot run yet have to wait on disk.</summary>
+    public bool MustSpillPipeline(long bytes) => bytes >= LargeRequestQueue.BytesMin && SoftLimit < Limit && ResidentInputBytes > SoftLimit / 8;
 
     /// <summary>Whether more output for a client has to wait on disk. The reply that it has just produced is left out.</summary>
     public bool MustSpill(BufferAccount account) =>
-        SoftLimit < Limit && Volatile.Read(ref _outputBytes) - Spill.Bytes - (account.OutputBytes - account.QueuedBytes) > SoftLimit / 2;
+        SoftLimit < Limit && Volatile.Read(ref _outputBytes) - Spill.OutputBytes - (account.OutputBytes - account.QueuedBytes) > SoftLimit / 2;
 
     public void CountCapped(long change) => Interlocked.Add(ref _cappedBytes, change);
 
     public void CountInput(long change) => Interlocked.Add(ref _inputBytes, change);
+
+    public void CountSpilledInput(long change) => Interlocked.Add(ref _spilledInputBytes, change);
 
     public void CountOutput(long change)
     {

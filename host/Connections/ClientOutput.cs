@@ -25,8 +25,8 @@ internal sealed class ClientOutput(Session session, PipeWriter pipe)
     private const int TlsBytes = 3 * Limits.ReplyPartBytes;
 
     private readonly Lock _lock = new();
-    private readonly Queue<OutputPart> _parts = new();
-    private OutputPart? _last;
+    private readonly Queue<BufferPart> _parts = new();
+    private BufferPart? _last;
     private Task _sending = Task.CompletedTask;
     private TaskCompletionSource? _taken;
     private long _waitingBytes;
@@ -104,7 +104,7 @@ internal sealed class ClientOutput(Session session, PipeWriter pipe)
         lock (_lock)
         {
             _isBroken = true;
-            while (_parts.TryDequeue(out OutputPart? part))
+            while (_parts.TryDequeue(out BufferPart? part))
             {
                 part.Dispose();
             }
@@ -185,7 +185,7 @@ internal sealed class ClientOutput(Session session, PipeWriter pipe)
 
                 if (_last is not { Room: > 0 })
                 {
-                    OutputPart? file = spills ? budget.Spill.TryCreatePart(_waitingBytes) : null;
+                    BufferPart? file = spills ? budget.Spill.TryCreatePart(_waitingBytes) : null;
                     spills = file is not null;
                     Enqueue(file ?? new MemoryPart((int)Math.Min(Limits.ReplyPartBytes, _waitingBytes)));
                 }
@@ -201,7 +201,7 @@ internal sealed class ClientOutput(Session session, PipeWriter pipe)
     }
 
     [MemberNotNull(nameof(_last))]
-    private void Enqueue(OutputPart part)
+    private void Enqueue(BufferPart part)
     {
         _parts.Enqueue(_last = part);
         Hold(part.Capacity);
@@ -256,7 +256,7 @@ internal sealed class ClientOutput(Session session, PipeWriter pipe)
         {
             TakenAt = session.Clients.Time.GetTimestamp();
             Count(-_partBytes);
-            if (!_parts.TryPeek(out OutputPart? first))
+            if (!_parts.TryPeek(out BufferPart? first))
             {
                 session.Buffers.SetQueued(0);
                 _isSending = false;

@@ -42,7 +42,7 @@ internal sealed class ConnectionLoop
     // The last pipeline took a glance. If the next does too, its keys are fetched while the owners are at work.
     private bool _hasGlanced;
 
-    // Next: none. Parked, Away, Held or Deferred: the reader's last command has not ended.
+    // Next: none. Parked, Away, Held, Deferred or Spilled: the reader's last command has not ended.
     private Step _unfinished = Step.Next;
 
     /// <summary>Creates the loop of a session.</summary>
@@ -66,8 +66,7 @@ internal sealed class ConnectionLoop
         session.Clients.Memory.Room.Pace(Limits.ConnectionBytes);
     }
 
-    private bool MustQueueRequest => !_isRequestQueued && _reader is { IsInCommand: true, BufferBytes: >= LargeRequestQueue.BytesMin } &&
-        _session.Clients.Memory.Budget.IsInputFullFor(_session.Buffers);
+    private bool IsInLargeRequest => _reader is { IsInCommand: true, BufferBytes: >= LargeRequestQueue.BytesMin };
 
     private static ReadOnlySpan<byte> Evicted =>
         "-OOM the connection is closed for lack of memory; commands without a reply may have been executed\r\n"u8;
@@ -111,7 +110,7 @@ internal sealed class ConnectionLoop
                     _session.Buffers.RoundTrips += _reader.IsInCommand ? 0 : 1;
                 }
             }
-            while (next == Step.Next && (!MustQueueRequest || await _turn.Watch(QueueRequestAsync())));
+            while (next == Step.Next && (!IsInLargeRequest || TrySpillRequest() || await _turn.Watch(QueueRequestAsync())));
         }
         catch (Exception e) when (OutOfMemoryGuard.Matches(e))
         {
@@ -136,6 +135,7 @@ internal sealed class ConnectionLoop
             _session.Transaction.End();
             _session.Buffers.Close();
             _reader.Close();
+            _input.EndSpill();
         }
 
         if (_session.IsEvicted && _output.IsIdle)
@@ -152,10 +152,9 @@ internal sealed class ConnectionLoop
         _session.Ticket.ForgetGlances();
         _session.Buffers.IsInputStuck = false;
         _foreseen = 0;
-        long held = _input.Length;
-        _session.Traffic.CountRead(held);
+        _session.Traffic.CountRead(_input.ResidentBytes);
         int before = _session.QueryBytes;
-        _session.QueryBytes = (int)Math.Min(held + _reader.HeldBytes, int.MaxValue);
+        _session.QueryBytes = (int)Math.Min(_input.Length + _reader.HeldBytes, int.MaxValue);
         if (_session.QueryBytes > Limits.ReplyPartBytes)
         {
             _session.Clients.Memory.NoteGrowth(before, _session.QueryBytes);
@@ -238,12 +237,13 @@ internal sealed class ConnectionLoop
         Step step = Step.Next;
         if (_unfinished != Step.Next)
         {
-            CommandArgs args = _reader.Args(_input.Segment.Span);
+            ReadOnlySpan<byte> span = _input.Segment.Span;
             step = _unfinished switch
             {
-                Step.Parked => _dispatcher.Resume(_session, args),
-                Step.Away => _dispatcher.Return(_session, args),
-                _ => _dispatcher.Release(_session, args),
+                Step.Parked => _dispatcher.Resume(_session, _reader.Args(span)),
+                Step.Away => _dispatcher.Return(_session, _reader.Args(span)),
+                Step.Spilled => DispatchSpilled(span),
+                _ => _dispatcher.Release(_session, _reader.Args(span)),
             };
             _unfinished = Step.Next;
             EndQueuedRequest(step);
@@ -269,7 +269,7 @@ internal sealed class ConnectionLoop
             step = RunSegment(_input.Segment.Span);
         }
 
-        if (step is Step.Parked or Step.Away or Step.Held or Step.Deferred)
+        if (step is Step.Parked or Step.Away or Step.Held or Step.Deferred or Step.Spilled)
         {
             _unfinished = step;
         }
@@ -314,12 +314,21 @@ internal sealed class ConnectionLoop
             }
             else if (status != ReadStatus.NeedMore)
             {
-                step = Refuse(status);
+                step = status == ReadStatus.Spilled ? Step.Spilled : Refuse(status);
             }
         }
 
         _input.Offset = offset;
         return step;
+    }
+
+    private Step DispatchSpilled(ReadOnlySpan<byte> span)
+    {
+        _session.Clients.Memory.Room.Pace(_reader.SpilledBytes);
+        bool isLoaded = _reader.TryLoad();
+        CountBuffers();
+        _session.Tally.Start(_session.Clients.Time.GetTimestamp());
+        return isLoaded ? _dispatcher.Dispatch(_session, _reader.Args(span), span[_input.Offset..]) : _dispatcher.RejectUnread(_session);
     }
 
     private void EndBurst()
@@ -367,6 +376,7 @@ internal sealed class ConnectionLoop
         Step.Away => WaitForNodeAsync(),
         Step.Held => WaitWatchingAsync(SessionWait.Pause),
         Step.Deferred => WaitForMemoryAsync(),
+        Step.Spilled => QueueRequestAsync(),
         _ => ValueTask.FromResult(true),
     };
 
@@ -401,8 +411,29 @@ internal sealed class ConnectionLoop
         return !_session.IsKilled;
     }
 
+    /// <summary>A spilled request needs no turn until it is whole, so its sender delays nobody.</summary>
+    private bool TrySpillRequest()
+    {
+        BufferBudget budget = _session.Clients.Memory.Budget;
+        bool isDue = _isTrusted && (_reader.SpilledBytes > 0 || budget.MustSpillRequest(_session.Buffers));
+        if (!isDue || !_reader.TrySpill(() => new InputSpillQueue(budget.Spill)))
+        {
+            return false;
+        }
+
+        CountBuffers();
+        LeaveRequestQueue();
+        return true;
+    }
+
+    /// <summary>Waits until a large request may take its memory.</summary>
     private async ValueTask<bool> QueueRequestAsync()
     {
+        if (_isRequestQueued || (_unfinished != Step.Spilled && !_session.Clients.Memory.Budget.IsInputFullFor(_session.Buffers)))
+        {
+            return true;
+        }
+
         (_isRequestQueued, _session.Buffers.IsInputStuck) = (true, false);
         Task turn = _session.Clients.Memory.Budget.LargeRequests.Enter(_session.Buffers);
         if (!_session.IsKilled && !_session.IsClosing)
@@ -422,12 +453,19 @@ internal sealed class ConnectionLoop
             return;
         }
 
-        LargeRequestQueue queue = _session.Clients.Memory.Budget.LargeRequests;
-        queue.NoteReceived(_session.Buffers, _reader.BufferBytes);
+        _session.Clients.Memory.Budget.LargeRequests.NoteReceived(_session.Buffers, _reader.BufferBytes);
         if (!EndsSoon(step))
         {
+            LeaveRequestQueue();
+        }
+    }
+
+    private void LeaveRequestQueue()
+    {
+        if (_isRequestQueued)
+        {
             _isRequestQueued = false;
-            queue.Leave(_session.Buffers);
+            _session.Clients.Memory.Budget.LargeRequests.Leave(_session.Buffers);
         }
     }
 
@@ -516,7 +554,11 @@ internal sealed class ConnectionLoop
             _reader.Keep(_input.Segment.Span);
         }
 
-        CountInput(_input.Release(_pipe));
+        BufferBudget budget = _session.Clients.Memory.Budget;
+        long resident = _input.ResidentBytes;
+        long released = _input.Release(_pipe, budget.MustSpillPipeline(resident) ? budget.Spill : null);
+        CountInput(released);
+        ReportInput(resident - released);
         Begin(await _pipe.ReadAsync());
         return _turn.Spend(Turn.Receipt, _session.LastInteraction);
     }
@@ -697,7 +739,7 @@ internal sealed class ConnectionLoop
         }
 
         account.SetReply(grown + _session.Ticket.StreamBytes);
-        account.SetInput(_input.Length + _reader.BufferBytes);
+        ReportInput(_input.ResidentBytes);
         account.IsInputStuck = _reader.IsInCommand || (_session.Wait == SessionWait.Keys && _input.Length > QueuedBytesFree);
         account.HasReclaimed &= _unfinished != Step.Next;
         memory.NoteGrowth(before, account.Bytes);
@@ -708,6 +750,8 @@ internal sealed class ConnectionLoop
             memory.Budget.EndTurn(account);
         }
     }
+
+    private void ReportInput(long pipeBytes) => _session.Buffers.SetInput(pipeBytes + _reader.BufferBytes, _input.SpilledBytes + _reader.SpilledBytes);
 
     private void CountInput(long bytes)
     {

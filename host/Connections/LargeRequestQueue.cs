@@ -36,9 +36,11 @@ internal sealed class LargeRequestQueue(Func<long> windowBytes)
     {
         lock (_lock)
         {
-            _runningBytes += _running.TryAdd(account, bytes) ? bytes : 0;
-            _skipped = 0;
-            Dequeue(account);
+            if (_running.TryAdd(account, bytes))
+            {
+                (_runningBytes, _skipped) = (_runningBytes + bytes, 0);
+                Dequeue(account);
+            }
         }
     }
 
@@ -63,6 +65,7 @@ internal sealed class LargeRequestQueue(Func<long> windowBytes)
             if (_skipped > 0)
             {
                 Remove(0, _skipped);
+                AdmitFirst();
             }
             else if (!_running.Keys.Any(static account => account.IsThrottled))
             {
@@ -76,14 +79,18 @@ internal sealed class LargeRequestQueue(Func<long> windowBytes)
     private void Dequeue(BufferAccount account)
     {
         int index = _clients.FindIndex(client => client.Account == account);
-        Remove(Math.Max(0, index), index < 0 ? 0 : 1);
+        if (index >= 0)
+        {
+            Remove(index, 1);
+        }
+
+        AdmitFirst();
     }
 
     private void Remove(int index, int count)
     {
         _clients.GetRange(index, count).ForEach(static client => client.Turn.TrySetResult());
         _clients.RemoveRange(index, count);
-        AdmitFirst();
     }
 
     private void AdmitFirst()

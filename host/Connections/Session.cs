@@ -414,7 +414,7 @@ internal sealed class Session : IRoutedSession, IClientSession, IThreadPoolWorkI
     /// A reply from elsewhere, whose command has had its effect, counts only once it is sent.</summary>
     private void ReserveReply(long bytes)
     {
-        if (!IsExecuting || Ticket.IsSliced)
+        if (!IsExecuting)
         {
             return;
         }

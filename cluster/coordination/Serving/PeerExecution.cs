@@ -159,7 +159,7 @@ internal sealed class PeerExecution : IExecution, IRoutedSession, IThreadPoolWor
     /// <summary>A call that was blocked would lose its state, such as the ID behind XREAD's <c>$</c>.</summary>
     private bool CanRunAgain(in Call call)
     {
-        bool can = !_hasBlocked && !Ticket.IsSliced && !HasWritten;
+        bool can = !_hasBlocked && !HasWritten;
         for (int i = 0; can && i < call.Count; i++)
         {
             can = call[i].Command.CanRunAgain;

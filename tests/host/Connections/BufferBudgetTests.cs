@@ -73,15 +73,14 @@ public sealed class BufferBudgetTests : IAsyncDisposable
         LargeRequestQueue queue = Budget.LargeRequests;
         BufferAccount[] accounts = [.. Enumerable.Range(0, Clients).Select(_ => new BufferAccount(Budget))];
         Task[] turns = [.. accounts.Select(queue.Enter)];
+        var resuming = new BufferAccount(Budget);
+        queue.NoteReceived(resuming, 1);
         queue.Sweep();
 
         for (int i = 0; i < 5; i++)
         {
             queue.Sweep();
-            if (doArrive)
-            {
-                queue.NoteReceived(accounts[i], 1);
-            }
+            queue.NoteReceived(doArrive ? accounts[i] : resuming, 1);
         }
 
         Assert.AreEqual(skipped + 1, turns.Count(static turn => turn.IsCompleted));

@@ -2,8 +2,8 @@ using System.Buffers;
 
 namespace Marekvs.Host.Connections;
 
-/// <summary>A segment of the output that waits for a client. <see cref="ClientOutput"/> uses it under its lock.</summary>
-internal abstract class OutputPart : IDisposable
+/// <summary>A segment of a client's waiting input or output. It is not thread-safe.</summary>
+internal abstract class BufferPart : IDisposable
 {
     private int _taken;
 
@@ -23,8 +23,15 @@ internal abstract class OutputPart : IDisposable
     public int MoveTo(IBufferWriter<byte> target, int bytesMax)
     {
         int count = Math.Min(Length - _taken, bytesMax);
-        Read(_taken, target.GetSpan(count)[..count]);
-        target.Advance(count);
+        target.Advance(MoveTo(target.GetSpan(count)[..count]));
+        return count;
+    }
+
+    /// <returns>How many bytes were moved.</returns>
+    public int MoveTo(Span<byte> target)
+    {
+        int count = Math.Min(Length - _taken, target.Length);
+        Read(_taken, target[..count]);
         _taken += count;
         return count;
     }
@@ -35,7 +42,7 @@ internal abstract class OutputPart : IDisposable
 }
 
 /// <summary>A rented buffer that is filled up, or the buffer of one large reply.</summary>
-internal sealed class MemoryPart : OutputPart
+internal sealed class MemoryPart : BufferPart
 {
     private readonly byte[]? _rented;
     private readonly ReadOnlyMemory<byte> _bytes;

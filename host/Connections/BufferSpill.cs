@@ -2,13 +2,14 @@ using Marekvs.Abstractions;
 
 namespace Marekvs.Host.Connections;
 
-/// <summary>Temporary files for the unread output of clients. They keep a node within <c>memory.max</c> without a wait or an eviction.
+/// <summary>Temporary files for the waiting input and output of clients. They keep a node within <c>memory.max</c> without a wait or an eviction.
 /// </summary>
-internal sealed class OutputSpill
+internal sealed class BufferSpill
 {
     private const int FileBytesMin = 4 * 1024 * 1024;
 
-    private long _bytes;
+    private long _inputBytes;
+    private long _outputBytes;
     private long _reservedBytes;
     private int _files;
 
@@ -16,12 +17,16 @@ internal sealed class OutputSpill
     public Func<long, Stream?> CreateFile { get; set; } = static _ => null;
 
     /// <summary>The size of all files.</summary>
-    public long Bytes => Volatile.Read(ref _bytes);
+    public long Bytes => Volatile.Read(ref _inputBytes) + OutputBytes;
+
+    /// <summary>The size of the files with output.</summary>
+    public long OutputBytes => Volatile.Read(ref _outputBytes);
 
     /// <summary>Files grow with the backlog, so that a client needs few, and one that never catches up still frees its oldest.</summary>
     /// <param name="waitingBytes">The client's backlog.</param>
-    /// <returns>Null if the output has to stay in memory.</returns>
-    public OutputPart? TryCreatePart(long waitingBytes)
+    /// <param name="isInput">Whether that is input.</param>
+    /// <returns>Null if it has to stay in memory.</returns>
+    public BufferPart? TryCreatePart(long waitingBytes, bool isInput = false)
     {
         int length = (int)Math.Clamp(waitingBytes, FileBytesMin, int.MaxValue);
         try
@@ -31,7 +36,7 @@ internal sealed class OutputSpill
                 return null;
             }
 
-            var part = new FilePart(this, file, length);
+            var part = new FilePart(this, file, length, isInput);
             CountFile(1, length);
             return part;
         }
@@ -47,13 +52,15 @@ internal sealed class OutputSpill
         Interlocked.Add(ref _reservedBytes, sign * lengthMax);
     }
 
-    private sealed class FilePart(OutputSpill spill, Stream file, int lengthMax) : OutputPart
+    private sealed class FilePart(BufferSpill spill, Stream file, int lengthMax, bool isInput) : BufferPart
     {
         private bool _hasFailed;
 
         public override int Capacity => Length;
 
         public override int Room => _hasFailed ? 0 : lengthMax - Length;
+
+        private ref long Total => ref isInput ? ref spill._inputBytes : ref spill._outputBytes;
 
         /// <summary>A failed write appends nothing, and leaves no room.</summary>
         public override int Add(ReadOnlySpan<byte> bytes)
@@ -71,13 +78,13 @@ internal sealed class OutputSpill
             }
 
             Length += count;
-            Interlocked.Add(ref spill._bytes, count);
+            Interlocked.Add(ref Total, count);
             return count;
         }
 
         public override void Dispose()
         {
-            Interlocked.Add(ref spill._bytes, -Length);
+            Interlocked.Add(ref Total, -Length);
             spill.CountFile(-1, lengthMax);
             file.Dispose();
         }
