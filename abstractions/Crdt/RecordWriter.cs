@@ -13,6 +13,7 @@ public sealed class RecordWriter
     private const int HalvesFrom = 8 * 1024 * 1024;
 
     private readonly int _kept;
+    private readonly int _restartCapacity;
     private byte[] _buffer;
 
     /// <summary>Creates a writer.</summary>
@@ -20,7 +21,7 @@ public sealed class RecordWriter
     /// <param name="kept">Bytes a cleared writer keeps; a larger buffer is given back.</param>
     public RecordWriter(int capacity = 256, int kept = Limits.ScratchBytesKept)
     {
-        _kept = kept;
+        (_kept, _restartCapacity) = (kept, Math.Min(capacity, kept));
         _buffer = new byte[capacity];
     }
 
@@ -57,7 +58,7 @@ public sealed class RecordWriter
         if (_buffer.Length > _kept)
         {
             Room?.NoteGarbage();
-            _buffer = new byte[_kept];
+            _buffer = new byte[_restartCapacity];
         }
     }
 
@@ -65,7 +66,7 @@ public sealed class RecordWriter
     public ReadOnlyMemory<byte> Detach()
     {
         ReadOnlyMemory<byte> written = WrittenMemory;
-        _buffer = new byte[Math.Min(_buffer.Length, _kept)];
+        _buffer = new byte[_restartCapacity];
         Length = 0;
         return written;
     }

@@ -266,6 +266,16 @@ public sealed class BufferBudgetTests : IAsyncDisposable
     }
 
     [TestMethod]
+    public async Task LargeReply_LeavesOnlyASmallBuffer()
+    {
+        MemoryConnection client = (await ConnectAsync(1, Read))[0];
+        await client.ReceiveAsync(Reply.Length);
+        await client.AskAsync("PING", "+PONG\r\n");
+
+        Assert.AreEqual(Session.WriterBytesMin, _node.Clients.Sessions[^1].Writer.Capacity);
+    }
+
+    [TestMethod]
     public async Task LargeRequests_BeyondTheBudget_AreReceivedInTurn()
     {
         MemoryConnection[] clients = await BeginLargeRequestsAsync();
