@@ -17,6 +17,9 @@ public sealed class KeptKey(Action release) : IDisposable
     /// <summary>Whether the wait has ended without the key. Using it would then read the store.</summary>
     public bool HasFailed { get; private set; }
 
+    /// <summary>The memory that sending the key takes, once it <see cref="IsHere"/>. Parts that are loaded one by one do not count.</summary>
+    public long Bytes { get; set; }
+
     /// <summary>It is there now.</summary>
     public void Arrive() => _isHere = true;
 

@@ -43,7 +43,7 @@ internal sealed class UndeliveredMessages(PeerBudget budget)
 
     private void Count(ushort node, byte[] message, long sign)
     {
-        Interlocked.Add(ref _bytes, sign * (Math.Min(message.Length, PeerBudget.MessageWeightMax) + PeerBudget.MessageOverheadBytes));
+        Interlocked.Add(ref _bytes, sign * (PeerBudget.WeightOf(message) + PeerBudget.MessageOverheadBytes));
         if (message is [(byte)MessageKind.Batch, ..])
         {
             _batchBytes.AddOrUpdate(node, static (_, change) => change, static (_, bytes, change) => bytes + change, sign * message.Length);

@@ -103,6 +103,9 @@ internal sealed record ReadOptions
     /// <summary>Messages with records for one asker in one turn: each may have to be read from disk.</summary>
     public int MessagesPerTurn { get; init; } = 128;
 
+    /// <summary>Keys that are loaded for one asker ahead of its window. Their sizes are not known beforehand.</summary>
+    public int LoadsAheadMax => (int)Math.Clamp(Budget.WindowBytes / (2 * ChunkBytes), 8, 128);
+
     /// <summary>Time between looks at what owners have of what was written here.</summary>
     public long SeenMilliseconds { get; init; } = 1000;
 

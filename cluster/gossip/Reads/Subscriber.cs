@@ -17,6 +17,7 @@ internal sealed class Subscriber(
     private const int EndedTogether = 1024;
 
     private readonly Queue<(FetchMessage Fetch, Stamp Permit)> _asked = new();
+    private readonly List<ServedFetch> _loading = [];
     private readonly Queue<ServedFetch> _served = new();
     private readonly List<ServedFetch> _coming = [];
     private readonly ChangedRecords _changes = new(options.ChangesMax, options.ChangesBytesMax);
@@ -52,7 +53,7 @@ internal sealed class Subscriber(
 
     private bool CanPush => _changes.Count > 0 && !_isPushPostponed && !_changed.HasFailed;
 
-    private bool HasRoom => _coming.Count + _served.Count < options.MessagesPerTurn;
+    private bool HasRoom => _loading.Count < options.LoadsAheadMax && _loading.Count + _coming.Count + _served.Count < options.MessagesPerTurn;
 
     /// <summary>Everything begins anew: what it was told counts for nothing, as a gap in the numbers tells it.</summary>
     public void Reset()
@@ -83,13 +84,14 @@ internal sealed class Subscriber(
     /// <summary>Nothing is sent any more.</summary>
     public void Leave()
     {
-        foreach (ServedFetch fetch in _served.Concat(_coming))
+        foreach (ServedFetch fetch in _served.Concat(_coming).Concat(_loading))
         {
             fetch.Release();
         }
 
         _changed.Release();
         _asked.Clear();
+        _loading.Clear();
         _served.Clear();
         _coming.Clear();
     }
@@ -147,6 +149,7 @@ internal sealed class Subscriber(
     {
         (_unsentProgress, _isPushPostponed) = (progress, false);
         Refreshes.Enqueue(behind: _changes.Served + _changes.Count);
+        _coming.RemoveAll(TryServe);
         BringIn();
         for (int i = 0; i < options.MessagesPerTurn && HasMore; i++)
         {
@@ -159,6 +162,12 @@ internal sealed class Subscriber(
             {
                 SendPiece(fetch);
             }
+        }
+
+        if (_loading.Count > 0)
+        {
+            // What was sent has made room for them.
+            BringIn();
         }
 
         EndDoubted();
@@ -206,16 +215,29 @@ internal sealed class Subscriber(
         End(keys[false]);
     }
 
-    /// <summary>Has the next keys brought into memory; no more than are sent in one turn, for there they stay.</summary>
+    /// <summary>Has the next keys brought into memory; they stay there until they are sent, so those being served may fill one window.</summary>
     private void BringIn()
     {
-        _coming.RemoveAll(TryServe);
+        if (_loading.Count + _asked.Count == 0)
+        {
+            return;
+        }
+
+        long room = options.WindowBytes - _served.Concat(_coming).Sum(static fetch => fetch.Bytes);
+        bool tryStart(ServedFetch fetch)
+        {
+            bool isStarted = room > 0 && TryServe(fetch);
+            room -= isStarted ? fetch.Bytes : 0;
+            return isStarted;
+        }
+
+        _loading.RemoveAll(tryStart);
         while (HasRoom && _asked.TryDequeue(out (FetchMessage Fetch, Stamp Permit) asked))
         {
             var fetch = new ServedFetch(asked.Fetch, asked.Permit, replica.Copies.Keep(asked.Fetch.Key.Partition, asked.Fetch.Key.Name, wake));
-            if (!TryServe(fetch))
+            if (!tryStart(fetch))
             {
-                _coming.Add(fetch);
+                _loading.Add(fetch);
             }
         }
     }
@@ -442,6 +464,8 @@ internal sealed class Subscriber(
         public FetchMessage Asked => asked;
 
         public Stamp Permit => permit;
+
+        public long Bytes => kept.Bytes;
 
         /// <summary>Reads the next piece from disk; null when it was not asked to yet.</summary>
         public RecordLoad? Ahead { get; set; }

@@ -289,7 +289,7 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
         }
 
         // Who sends more than can be taken in is cut off, and goes on from where it is.
-        if (_undelivered.Bytes + MeshFrames.WeightOf(message) > InboxBytesMax)
+        if (_undelivered.Bytes + PeerBudget.WeightOf(message) > InboxBytesMax)
         {
             return false;
         }

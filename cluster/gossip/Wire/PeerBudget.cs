@@ -32,4 +32,7 @@ internal sealed class PeerBudget(Func<long> heapBytes)
 
     /// <summary>For what waits for one peer. It exceeds the windows of the stream, remote reads and forwarding together.</summary>
     public long QueueBytes => WindowsPerQueue * WindowBytes;
+
+    /// <summary>What a message counts in a queue.</summary>
+    public static int WeightOf(byte[] message) => Math.Min(message.Length, MessageWeightMax);
 }

@@ -73,6 +73,7 @@ internal sealed class KeyCopies(
             {
                 if (reader.TryKeep(partition, name, supplies))
                 {
+                    kept!.Bytes = data.WholeBytesOf(data.ShardOf(partition).Table.Find(data.HashOf(name), name));
                     return true;
                 }
 

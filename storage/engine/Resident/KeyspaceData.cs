@@ -138,6 +138,11 @@ internal sealed class KeyspaceData
     public bool HasLargeValue(KeyEntry? entry) =>
         entry is not null && LargeKeys.IsMoved((int)Math.Clamp(entry.Value.PagedBytes, entry.Value.Length, int.MaxValue), Memory.BytesMax);
 
+    /// <summary>The size of the parts of a key that are loaded whole to be sent.</summary>
+    public long WholeBytesOf(KeyEntry? entry) =>
+        (entry is null || HasLargeValue(entry) ? 0 : Math.Max(entry.Value.PagedBytes, entry.Value.Length)) +
+        (entry?.Elements is { IsPaged: false } elements && !HasLargeCollection(entry) ? elements.PayloadBytes : 0);
+
     private bool HasLargeCollection(KeyEntry? entry) => entry?.Elements is { IsVisible: true } elements &&
         (elements.PayloadBytes > Limits.CachedCollectionBytesMax ||
             (elements.Counts.Total > Limits.CachedElementsMax && Types.TypeOf(entry) is { } type &&

@@ -42,6 +42,27 @@ public sealed class LargeCopyTests
         Assert.IsLessThan(1.5 * story.Client(1).Node.Replica.Copies.End, client.Node.Replica.Copies.End, "bytes in the journal");
     }
 
+    [TestMethod]
+    [DataRow("SET", "")]
+    [DataRow("HSET", " field")]
+    public void ManyKeys_AskedAtOnce_ArePinnedAFewAtATime_AndAllArrive(string command, string field)
+    {
+        const int ValueBytes = 60_000;
+        using var story = new Story(heapBytes: 8_000_000);
+        SimulatedNode owner = story.Client(1).Node;
+        string[] keys = [.. Enumerable.Range(0, 60).Select(i => $"{{{story.KeyOf(1)}}}{i}")];
+        Array.ForEach(keys, key => story.Run(1, $"{command} {key}{field} {new string('v', ValueBytes)}"));
+        owner.Keyspace.CheckpointAsync().GetAwaiter().GetResult();
+        story.Cluster.Network.Holds = (_, _, message) => (MessageKind)message[0] == MessageKind.Taken;
+
+        SteppedClient client = story.Client(3).Send($"EXISTS {string.Join(' ', keys)}");
+        story.Cluster.Run(200);
+
+        owner.Keyspace.Data.Memory.DropClean();
+        Assert.IsInRange(ValueBytes, 15 * ValueBytes, owner.Keyspace.Data.EntryBytes);
+        Assert.AreEqual(keys.Length, story.RunLate(client).Number);
+    }
+
     private static string Fill(Story story)
     {
         string key = story.KeyOf(1);

@@ -10,10 +10,11 @@ internal sealed class Story : IDisposable
 {
     private readonly long _until;
 
-    public Story(string fault = nameof(ReadFault.None), int replicas = 1, bool keepAll = false, long copiesStay = 60_000)
+    public Story(string fault = nameof(ReadFault.None), int replicas = 1, bool keepAll = false, long copiesStay = 60_000, long heapBytes = long.MaxValue)
     {
         var reads = new ReadOptions
         {
+            Budget = new PeerBudget(() => heapBytes),
             Fault = Enum.Parse<ReadFault>(fault),
             DropAfterMilliseconds = copiesStay,
             LeaseMilliseconds = copiesStay,

@@ -100,7 +100,7 @@ internal sealed class MeshConnection : IDisposable
     /// <summary>Queues messages, for one write to the socket as far as they fit.</summary>
     public void SendTogether(byte[][] messages)
     {
-        long weight = messages.Sum(message => (long)MeshFrames.WeightOf(message));
+        long weight = messages.Sum(message => (long)PeerBudget.WeightOf(message));
         if (Interlocked.Add(ref _queuedBytes, weight) > QueuedBytesMax || !_queue.Writer.TryWrite(messages))
         {
             Close();
@@ -270,7 +270,7 @@ internal sealed class MeshConnection : IDisposable
         while (at < message.Length);
 
         _hasSpoken |= message.Length > 0;
-        Interlocked.Add(ref _queuedBytes, -MeshFrames.WeightOf(message));
+        Interlocked.Add(ref _queuedBytes, -PeerBudget.WeightOf(message));
         _traffic.Count(plain: message.Length, sent: 0);
     }
 

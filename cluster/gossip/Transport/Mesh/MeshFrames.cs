@@ -2,7 +2,6 @@ using System.Buffers.Binary;
 using System.IO.Hashing;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Crdt;
-using Marekvs.Cluster.Gossip.Wire;
 
 namespace Marekvs.Cluster.Gossip.Transport.Mesh;
 
@@ -31,9 +30,6 @@ internal static class MeshFrames
 
     private const uint Compressed = 1u << 30;
     private const uint GoesOn = 1u << 31;
-
-    /// <summary>What a message counts for where bytes that wait are bounded.</summary>
-    public static int WeightOf(byte[] message) => Math.Min(message.Length, PeerBudget.MessageWeightMax);
 
     /// <summary>Puts a short message into one frame, as it is.</summary>
     public static byte[] Wrap(ReadOnlySpan<byte> bytes)
