@@ -324,7 +324,6 @@ internal sealed class ConnectionLoop
 
     private Step DispatchSpilled(ReadOnlySpan<byte> span)
     {
-        _session.Clients.Memory.Room.Pace(_reader.SpilledBytes);
         bool isLoaded = _reader.TryLoad();
         CountBuffers();
         _session.Tally.Start(_session.Clients.Time.GetTimestamp());
