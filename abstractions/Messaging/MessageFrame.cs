@@ -30,6 +30,9 @@ internal sealed class MessageFrame(string word, bool hasPattern = false)
             taken += target.Push(frame.Written) ? 1 : 0;
         }
 
+        // Frees the buffers of a large message.
+        _resp2.Clear();
+        _resp3.Clear();
         return taken;
     }
 

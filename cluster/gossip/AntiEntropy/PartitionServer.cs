@@ -264,6 +264,7 @@ internal sealed class PartitionServer(IReplica replica, PeerPartitions shared, R
 
                 served.Pieces.Enqueue(RecordsMessage.Around(_chunks.Written));
                 left -= _chunks.Length;
+                _chunks.Clear();
             }
             while (hasMore && left > 0);
             served.State = hasMore ? ReadState.HasMore : ReadState.AllRead;

@@ -95,5 +95,6 @@ internal sealed class ChangeWriter(IReplica replica, ReadOptions options)
 
         _body.WriteLength(_chunk.Length);
         _body.WriteBytes(_chunk.Written);
+        _chunk.Clear();
     }
 }

@@ -390,6 +390,7 @@ internal sealed class Subscriber(
 
         Begin(MessageKind.Fetched);
         new FetchedMessage(fetch.Asked.Id, fetch.Pieces++, next is null, applied).Write(_message, _chunk.Written);
+        _chunk.Clear();
         Send([Describe(fetch.Asked.Key)], fetch.Permit, fetch);
         if (next is null)
         {
@@ -453,6 +454,7 @@ internal sealed class Subscriber(
         }
 
         byte[] bytes = _message.ToArray();
+        _message.Clear();
         _underWay.Enqueue((_number, bytes.Length, fetch));
         _bytesUnderWay += bytes.Length;
         outbox.Enqueue(new Outgoing(node, Lane.Prompt, bytes));

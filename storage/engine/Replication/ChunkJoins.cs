@@ -123,6 +123,7 @@ internal sealed class ChunkJoins(
         finally
         {
             Preload.Release();
+            _scratch.Clear();
         }
     }
 
