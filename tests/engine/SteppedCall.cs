@@ -15,6 +15,8 @@ internal sealed class SteppedCall(KeyspaceRunner runner, string line)
 
     public long LoadedBytes => _connection.Ticket.Supplies.Bytes;
 
+    public CallTicket Ticket => _connection.Ticket;
+
     /// <returns>False if it is parked.</returns>
     public bool TryRun() => runner.Keyspace.Execute(
         runner.Modules.Find(_args)!, CommandLine.ToArgs(CommandLine.ToBytes(_args)), _connection, _writer, _connection.Ticket) == ExecuteOutcome.Done;

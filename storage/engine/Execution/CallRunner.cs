@@ -575,7 +575,7 @@ internal sealed class CallRunner(
             ticket.TakesLong = true;
             ticket.Resume();
         }
-        else
+        else if (TryAdmitLoad(call, ticket))
         {
             waits.Counts.AddParked(1);
             Interlocked.Increment(ref _coldCalls);
@@ -585,6 +585,12 @@ internal sealed class CallRunner(
 
         return ExecuteOutcome.Parked;
     }
+
+    /// <summary>A call skips the queue if it has done much work, or may have a turn, reservation or distributed lock that others wait for.
+    /// </summary>
+    private bool TryAdmitLoad(EngineCall call, CallTicket ticket) =>
+        ticket is not { LargeLoad: null, Supplies.ReadsDirectly: false, IsBlocked: false, Reservation: null, Peers: null or { Fence: null } } ||
+        call.Needs.LargePayloadBytes is not (> 0 and long bytes) || waits.LargeLoads.TryEnter(ticket, bytes);
 
     private List<byte[]> NextKeysOf(EngineCall call, CallTicket ticket) =>
         ticket.NextKeys?.Invoke().ConvertAll(name => StoredName.Of(data.Databases.Spaces[call.Database ?? 0], name)) ?? [];

@@ -183,6 +183,9 @@ public sealed class CallTicket : IValueTaskSource, IKeyWaiter
     /// <summary>What the store was asked for so far.</summary>
     internal CallSupplies Supplies { get; private set; } = new();
 
+    /// <summary>The call's place in the <see cref="LargeLoadQueue"/>, if it has one.</summary>
+    internal LargeLoadQueue.Place? LargeLoad { get; set; }
+
     /// <summary>Scratch: which arguments of the running command are keys.</summary>
     internal List<int> KeyIndexes { get; } = [];
 
@@ -389,7 +392,7 @@ public sealed class CallTicket : IValueTaskSource, IKeyWaiter
     internal void Block(
         CallCounts counts, List<WaitQueue> keys, TimeProvider time, Reply wait, object? state, WaitCondition? condition = null)
     {
-        LeavePeers();
+        ReleaseResources();
         Park();
         WaitState = state;
         _condition = condition;
@@ -474,13 +477,24 @@ public sealed class CallTicket : IValueTaskSource, IKeyWaiter
     /// <summary>Releases the call's pinned data and its distributed lock.</summary>
     internal void ReleaseResources()
     {
+        ReleaseSupplies();
+        LargeLoad?.Leave();
+        LargeLoad = null;
+        if (Peers is { } peers)
+        {
+            Peers = null;
+            peers.Unlock();
+        }
+    }
+
+    /// <summary>Releases only the pinned data.</summary>
+    internal void ReleaseSupplies()
+    {
         if (Supplies.IsInUse)
         {
             Supplies.Release();
             Supplies = new CallSupplies();
         }
-
-        LeavePeers();
     }
 
     /// <summary>Polls instead of awaiting <see cref="WhenReady"/>.</summary>
@@ -531,15 +545,6 @@ public sealed class CallTicket : IValueTaskSource, IKeyWaiter
             _blockedIn.AddWaiting(-1);
             _blockedIn = null;
             EndTurns();
-        }
-    }
-
-    private void LeavePeers()
-    {
-        if (Peers is { } peers)
-        {
-            Peers = null;
-            peers.Unlock();
         }
     }
 

@@ -28,7 +28,7 @@ internal sealed class KeyspaceData
     {
         _hashSeed = (long)hashSeed;
         Types = types;
-        ValuePages = new ValuePageRows(types, Objects);
+        ValuePages = new ValuePageRows(types, Objects, () => Room.PaceThread());
         Digests = new DigestSpill(() => Scratch!.Create(), () => Memory!.BytesMax);
         Partitions = new PartitionTable(clock, Digests);
         Unswept = new UnsweptSlices(Partitions);

@@ -5,7 +5,7 @@ using Marekvs.Abstractions.Storage;
 namespace Marekvs.Storage.Engine.Resident;
 
 /// <summary>Reads and writes the rows under <see cref="StorageKeys.ValuePages"/>.</summary>
-internal sealed class ValuePageRows(KeyTypeCatalog types, ObjectIds ids)
+internal sealed class ValuePageRows(KeyTypeCatalog types, ObjectIds ids, Action pace)
 {
     /// <summary>More rows are deleted as a range, which slows the store's reads until it is compacted.</summary>
     private const int PointDeletesMax = 64;
@@ -26,7 +26,11 @@ internal sealed class ValuePageRows(KeyTypeCatalog types, ObjectIds ids)
         dot.State is DotState.Live or DotState.LiveIfFirst && types.Single?.Kind is { Merge: null, Test: null };
 
     /// <exception cref="StorageException">The store failed.</exception>
-    public byte[]? Read(int space, ulong home, ulong id, int index) => Store!.Get(StorageKeys.ValuePage(space, home, id, index));
+    public byte[]? Read(int space, ulong home, ulong id, int index)
+    {
+        pace();
+        return Store!.Get(StorageKeys.ValuePage(space, home, id, index));
+    }
 
     /// <summary>Gives a key the value and the incoming values of its head row, with none of their pages in memory.</summary>
     public void Open(KeyEntry entry, ReadOnlySpan<byte> cell, StoredValue[] values, int latestFlush)
