@@ -29,8 +29,8 @@ internal sealed class KeyFetch(KeyName key, KeyLease? lease, Queue<ushort> owner
     /// <summary>The most pieces that one owner has sent.</summary>
     public uint Pieces { get; set; }
 
-    /// <summary>What is here of the key; null for a partition.</summary>
-    public KeptKey? Kept { get; init; }
+    /// <summary>Pins the local copy until it has been hashed for the next question.</summary>
+    public KeptKey? Kept { get; set; }
 
     /// <summary>Calls that wait for it.</summary>
     public List<BringRequest> Waiting { get; } = [];

@@ -44,8 +44,6 @@ internal sealed class OwnerQuestions(
             fetch = new KeyFetch(lease.Key, lease, sources.ToAsk(partition, lease.Grant?.Source), sources.PatienceFor(partition, now))
             {
                 HopefulUntil = now + options.AnswerMilliseconds,
-                // What is here of it is hashed, and joined with what comes.
-                Kept = replica.Copies.Keep(partition, lease.Key.Name, wake),
             };
             _keys.Add(lease, fetch);
         }
@@ -206,7 +204,7 @@ internal sealed class OwnerQuestions(
             return;
         }
 
-        if (fetch.Kept is { IsHere: false })
+        if (fetch is { Lease: not null, Owners.Count: > 0 } && !(fetch.Kept ??= replica.Copies.Keep(fetch.Key.Partition, fetch.Key.Name, wake)).IsHere)
         {
             _awaitingStore.Enqueue(fetch);
             return;
@@ -254,7 +252,9 @@ internal sealed class OwnerQuestions(
 
     private void Wait(KeyFetch fetch, long until)
     {
-        fetch.NextAt = until;
+        // Thousands of fetches may wait for a slow owner. The join loads the copy again if necessary.
+        fetch.Kept?.Dispose();
+        (fetch.Kept, fetch.NextAt) = (null, until);
         _slow.Enqueue(fetch, until);
     }
 

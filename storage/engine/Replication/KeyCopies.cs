@@ -71,9 +71,9 @@ internal sealed class KeyCopies(
             using var locked = new PartitionLock(this, partition);
             while (locked.IsHeld && Volatile.Read(ref loaded) == loads)
             {
-                if (reader.TryKeep(partition, name, supplies))
+                if (reader.TryKeep(partition, name, supplies, out KeyEntry? entry))
                 {
-                    kept!.Bytes = data.WholeBytesOf(data.ShardOf(partition).Table.Find(data.HashOf(name), name));
+                    kept!.Bytes = data.WholeBytesOf(entry);
                     return true;
                 }
 

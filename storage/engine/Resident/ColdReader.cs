@@ -277,13 +277,14 @@ internal sealed class ColdReader : IDisposable
     /// <exception cref="StorageException">The store failed.</exception>
     public KeyEntry? Bring(ushort partition, byte[] name, CallSupplies supplies)
     {
-        Shard shard = _data.ShardOf(partition);
-        ulong hash = _data.HashOf(name);
-        if (!TryKeep(partition, name, supplies))
+        if (TryKeep(partition, name, supplies, out KeyEntry? entry))
         {
-            Load(new ColdKey(hash, partition, name), supplies);
+            return entry;
         }
 
+        Shard shard = _data.ShardOf(partition);
+        ulong hash = _data.HashOf(name);
+        Load(new ColdKey(hash, partition, name), supplies);
         lock (shard.Lock)
         {
             return shard.Find(hash, name);
@@ -292,13 +293,14 @@ internal sealed class ColdReader : IDisposable
 
     /// <summary>Keeps a key in memory that is there.</summary>
     /// <returns>False when it may be in the store.</returns>
-    public bool TryKeep(ushort partition, byte[] name, CallSupplies supplies)
+    public bool TryKeep(ushort partition, byte[] name, CallSupplies supplies, out KeyEntry? entry)
     {
         Shard shard = _data.ShardOf(partition);
         ulong hash = _data.HashOf(name);
         lock (shard.Lock)
         {
-            if (shard.Find(hash, name) is not { } entry)
+            entry = shard.Find(hash, name);
+            if (entry is null)
             {
                 return !shard.MayHaveCold(hash);
             }

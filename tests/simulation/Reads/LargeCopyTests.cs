@@ -63,6 +63,28 @@ public sealed class LargeCopyTests
         Assert.AreEqual(keys.Length, story.RunLate(client).Number);
     }
 
+    [TestMethod]
+    public void OutdatedCopies_ThatWaitForTheirOwner_CanBeUnloaded()
+    {
+        const int ValueBytes = 60_000;
+        using var story = new Story();
+        SimulatedNode reader = story.Client(3).Node;
+        string[] keys = [.. Enumerable.Range(0, 20).Select(i => $"{{{story.KeyOf(1)}}}{i}")];
+        string value = new('v', ValueBytes);
+        Array.ForEach(keys, key => story.Run(3, $"SET {key} {value}"));
+        reader.Keyspace.CheckpointAsync().GetAwaiter().GetResult();
+        story.Cluster.Network.Holds = (from, to, _) => (from, to) == (1, 3);
+        story.Cluster.Run(3100);
+
+        SteppedClient client = story.Client(3).Send($"EXISTS {string.Join(' ', keys)}");
+        story.Cluster.Run(200);
+
+        Assert.IsFalse(client.GoOn());
+        reader.Keyspace.Data.Memory.DropClean();
+        Assert.IsLessThan(ValueBytes, reader.Keyspace.Data.EntryBytes);
+        Assert.AreEqual(keys.Length, story.RunLate(client).Number);
+    }
+
     private static string Fill(Story story)
     {
         string key = story.KeyOf(1);
