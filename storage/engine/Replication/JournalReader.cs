@@ -91,7 +91,15 @@ internal sealed class JournalReader(
         }
 
         entries.WriteBytes(_last.Written);
-        return _lastRange;
+        JournalRange range = _lastRange;
+        if (_last.Length > bytesMax)
+        {
+            // A large entry is not worth its memory: it would stay while the peers' windows are full.
+            _last.Clear();
+            _lastRange = default;
+        }
+
+        return range;
     }
 
     public JournalRange ReadFlagged(long from, int bytesMax, PartitionSet wanted, RecordWriter entries) =>
