@@ -24,7 +24,7 @@ internal static class ConnectionLine
         long idle = Math.Max(0, (long)time.GetElapsedTime(session.LastInteraction, now).TotalSeconds);
         long query = session.QueryBytes;
         Transaction commands = session.Transaction.Commands;
-        int queued = (session.Flags & SessionFlags.Queues) != 0 ? commands.Count : -1;
+        int queued = (session.Flags & SessionFlags.Queues) != 0 ? session.Transaction.Entries.Count : -1;
         long replies = session.Writer.Length;
         long output = session.OutputBytes;
         text.Append(
@@ -44,7 +44,7 @@ internal static class ConnectionLine
             $"ssub={session.Subscriptions.Count(SubscriptionKind.Shard)} multi={queued} ");
         text.Append(
             CultureInfo.InvariantCulture,
-            $"watch={commands.Watches.Count} qbuf={query} qbuf-free=0 argv-mem=0 multi-mem={commands.Bytes} rbs={replies} rbp={replies} ");
+            $"watch={commands.Watches.Count} qbuf={query} qbuf-free=0 argv-mem=0 multi-mem={session.Transaction.ArgumentBytes} rbs={replies} rbp={replies} ");
         text.Append(
             CultureInfo.InvariantCulture,
             $"obl={replies} oll={(output > 0 ? 1 : 0)} omem={output} tot-mem={session.MemoryBytes} ");

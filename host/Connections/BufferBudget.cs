@@ -17,6 +17,7 @@ internal sealed class BufferBudget
     private long _spilledInputBytes;
     private long _outputBytes;
     private long _idleBytes;
+    private long _transactionBytes;
 
     // The total with each buffer capped at one share. Small buffers go by it, so that one large buffer does not hold them up.
     private long _cappedBytes;
@@ -86,6 +87,12 @@ internal sealed class BufferBudget
     /// <summary>Whether a client's commands that cannot run yet have to wait on disk.</summary>
     public bool MustSpillPipeline(long bytes) => bytes >= LargeRequestQueue.BytesMin && SoftLimit < Limit && ResidentInputBytes > SoftLimit / 8;
 
+    /// <summary>Whether a client's further commands have to wait for its EXEC on disk.</summary>
+    /// <param name="ownBytes">Its part of what <see cref="CountTransactions"/> has counted.</param>
+    public bool MustSpillTransaction(long ownBytes) => Volatile.Read(ref _transactionBytes) - ownBytes > SoftLimit / 4;
+
+    public SpilledCommands SpillCommands() => new(Spill, Room);
+
     /// <summary>Whether more output for a client has to wait on disk. The reply that it has just produced is left out.</summary>
     public bool MustSpill(BufferAccount account) =>
         SoftLimit < Limit && Volatile.Read(ref _outputBytes) - Spill.OutputBytes - (account.OutputBytes - account.QueuedBytes) > SoftLimit / 2;
@@ -95,6 +102,9 @@ internal sealed class BufferBudget
     public void CountInput(long change) => Interlocked.Add(ref _inputBytes, change);
 
     public void CountSpilledInput(long change) => Interlocked.Add(ref _spilledInputBytes, change);
+
+    /// <summary>Counts the queued commands that are in memory. They are not part of <see cref="Bytes"/>.</summary>
+    public void CountTransactions(long change) => Interlocked.Add(ref _transactionBytes, change);
 
     public void CountOutput(long change)
     {

@@ -179,7 +179,7 @@ internal sealed class ConnectionLoop
     {
         long now = _session.Clients.Time.GetTimestamp();
         _turn.Resume(now);
-        if (_unfinished == Step.Next)
+        if (_unfinished is Step.Next or Step.Spilled)
         {
             // The client's pace is not the next command's time.
             _session.Tally.Start(now);
@@ -242,7 +242,8 @@ internal sealed class ConnectionLoop
             {
                 Step.Parked => _dispatcher.Resume(_session, _reader.Args(span)),
                 Step.Away => _dispatcher.Return(_session, _reader.Args(span)),
-                Step.Spilled => DispatchSpilled(span),
+                Step.Spilled when _reader.SpilledBytes > 0 => DispatchSpilled(span),
+                Step.Spilled => _dispatcher.ReleaseSpilled(_session, _reader.Args(span)),
                 _ => _dispatcher.Release(_session, _reader.Args(span)),
             };
             _unfinished = Step.Next;
@@ -326,7 +327,6 @@ internal sealed class ConnectionLoop
     {
         bool isLoaded = _reader.TryLoad();
         CountBuffers();
-        _session.Tally.Start(_session.Clients.Time.GetTimestamp());
         return isLoaded ? _dispatcher.Dispatch(_session, _reader.Args(span), span[_input.Offset..]) : _dispatcher.RejectUnread(_session);
     }
 
@@ -452,7 +452,7 @@ internal sealed class ConnectionLoop
             return;
         }
 
-        _session.Clients.Memory.Budget.LargeRequests.NoteReceived(_session.Buffers, _reader.BufferBytes);
+        _session.Clients.Memory.Budget.LargeRequests.NoteReceived(_session.Buffers, _reader.BufferBytes + _session.Transaction.MemoryBytes);
         if (!EndsSoon(step))
         {
             LeaveRequestQueue();

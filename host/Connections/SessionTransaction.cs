@@ -9,18 +9,28 @@ using Marekvs.Storage.Engine;
 namespace Marekvs.Host.Connections;
 
 /// <summary>What a session has queued between MULTI and EXEC, and the keys it watches.</summary>
+/// <remarks>Open transactions cannot wait for each other, since only their clients can end them. So while others hold much memory,
+/// further commands are spilled, and EXEC loads them in its turn.</remarks>
 internal sealed class SessionTransaction(Session session)
 {
     // A transaction up to this size is queued whatever the state of the heap.
     private const int UncheckedBytes = 16 * 1024;
 
     private readonly List<CommandEntry> _entries = [];
+    private SpilledCommands? _spilled;
+    private long _residentBytes;
     private int? _database;
 
-    /// <summary>An estimate of the memory that the commands and watches take.</summary>
+    /// <summary>An estimate of the memory that the commands and watches take once all are loaded.</summary>
     public long MemoryBytes { get; private set; }
 
-    /// <summary>The commands and the watched keys.</summary>
+    /// <summary>The size of the arguments of all queued commands.</summary>
+    public long ArgumentBytes { get; private set; }
+
+    /// <summary>Whether EXEC needs <see cref="TryLoad"/> first.</summary>
+    public bool IsSpilled => _spilled is not null && !HasFailed;
+
+    /// <summary>The commands that are in memory, and the watched keys.</summary>
     public Transaction Commands { get; } = new();
 
     /// <summary>Whether a command could not be queued, so that EXEC must refuse.</summary>
@@ -39,6 +49,11 @@ internal sealed class SessionTransaction(Session session)
     /// <summary>The queued commands.</summary>
     public IReadOnlyList<CommandEntry> Entries => _entries;
 
+    private BufferBudget Budget => session.Clients.Memory.Budget;
+
+    // Small transactions touch no shared state.
+    private long CountedBytes => Math.Max(0, _residentBytes - UncheckedBytes);
+
     /// <summary>Begins to queue.</summary>
     public void Begin() => session.Flags |= SessionFlags.Queues;
 
@@ -54,7 +69,7 @@ internal sealed class SessionTransaction(Session session)
             return default;
         }
 
-        bool isTooLarge = Commands.Bytes > Limits.QueuedBytesMax;
+        bool isTooLarge = ArgumentBytes > Limits.QueuedBytesMax;
         if (!isTooLarge && TryAdd(entry, args))
         {
             return default;
@@ -62,6 +77,23 @@ internal sealed class SessionTransaction(Session session)
 
         Release();
         return isTooLarge ? "ERR the transaction is too large"u8 : RespErrors.OutOfMemory;
+    }
+
+    /// <summary>Loads the spilled commands.</summary>
+    /// <returns>False if they do not fit. The transaction has to be discarded then.</returns>
+    public bool TryLoad()
+    {
+        using SpilledCommands spilled = _spilled!;
+        _spilled = null;
+        try
+        {
+            spilled.Read(args => Keep(_entries[Commands.Count], args, CostOf(args)));
+            return true;
+        }
+        catch (OutOfMemoryException)
+        {
+            return false;
+        }
     }
 
     /// <summary>Begins to run what is queued: from now on commands are not queued.</summary>
@@ -87,17 +119,22 @@ internal sealed class SessionTransaction(Session session)
         session.Flags &= ~(SessionFlags.Queues | SessionFlags.RunsTransaction);
     }
 
+    private static long CostOf(CommandArgs args) => Limits.ClientEntryBytes + ClientMemory.SizeOf(args, Unsafe.SizeOf<ArgumentRange>());
+
     private bool TryAdd(CommandEntry entry, CommandArgs args)
     {
-        long bytes = Limits.ClientEntryBytes + ClientMemory.SizeOf(args, Unsafe.SizeOf<ArgumentRange>());
-        if (MemoryBytes + bytes > UncheckedBytes && !session.Clients.Memory.TryReserve(bytes))
-        {
-            return false;
-        }
-
+        long cost = CostOf(args);
         try
         {
-            Commands.Add(entry.Spec, args);
+            if (_spilled is not null || (_residentBytes + cost > UncheckedBytes && Budget.MustSpillTransaction(CountedBytes)))
+            {
+                (_spilled ??= Budget.SpillCommands()).Add(args);
+            }
+            else
+            {
+                Keep(entry, args, cost);
+            }
+
             _entries.Add(entry);
         }
         catch (OutOfMemoryException)
@@ -105,8 +142,30 @@ internal sealed class SessionTransaction(Session session)
             return false;
         }
 
-        Grow(bytes);
+        ArgumentBytes += ClientMemory.SizeOf(args, overhead: 0);
+        Grow(cost);
         return true;
+    }
+
+    private void Keep(CommandEntry entry, CommandArgs args, long cost)
+    {
+        if (MemoryBytes + cost > UncheckedBytes && !session.Clients.Memory.TryReserve(cost))
+        {
+            throw new InsufficientMemoryException("The heap has no room for a queued command.");
+        }
+
+        Commands.Add(entry.Spec, args);
+        SetResident(_residentBytes + cost);
+    }
+
+    private void SetResident(long bytes)
+    {
+        long before = CountedBytes;
+        _residentBytes = bytes;
+        if (CountedBytes != before)
+        {
+            Budget.CountTransactions(CountedBytes - before);
+        }
     }
 
     private void Grow(long bytes) => session.Clients.Memory.NoteGrowth(MemoryBytes, MemoryBytes += bytes);
@@ -115,6 +174,8 @@ internal sealed class SessionTransaction(Session session)
     {
         Commands.Unwatch();
         Commands.Clear();
+        _spilled?.Dispose();
+        SetResident(0);
         _entries.Clear();
         if (MemoryBytes >= HeapRoom.AskFrom)
         {
@@ -122,6 +183,6 @@ internal sealed class SessionTransaction(Session session)
             session.Clients.Memory.Room.NoteGarbage();
         }
 
-        MemoryBytes = 0;
+        (_spilled, MemoryBytes, ArgumentBytes) = (null, 0, 0);
     }
 }

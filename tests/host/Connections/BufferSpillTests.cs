@@ -18,6 +18,7 @@ public sealed class BufferSpillTests : IAsyncDisposable
     private static readonly string Value = string.Concat(Enumerable.Range(100_000, 100_000));
     private static readonly string Reply = $"${Value.Length}\r\n{Value}\r\n";
     private static readonly string Echo = $"*2\r\n$4\r\nECHO\r\n{Reply}";
+    private static readonly string[] Queued = [.. Enumerable.Range(0, 300).Select(static i => $"${10 * i}\r\n{Value.Substring(i, 10 * i)}\r\n")];
 
     private readonly NodeRunner _node = new();
 
@@ -166,6 +167,55 @@ public sealed class BufferSpillTests : IAsyncDisposable
     }
 
     [TestMethod]
+    [DataRow(false)]
+    [DataRow(true)]
+    public async Task OpenTransactions_AreSpilledAsFarAsTheDiskAllows_AndRunInOrder(bool isDiskFailing)
+    {
+        if (isDiskFailing)
+        {
+            int files = 0;
+            Budget.Spill.CreateFile = _ => ++files % 3 == 0 ? null : new FullFile(freeBytes: 50_000);
+        }
+
+        MemoryConnection[] clients = await BeginTransactionsAsync();
+
+        Assert.IsGreaterThan(isDiskFailing ? 0 : (Clients - 5) * Queued.Sum(static word => word.Length), Budget.Spill.Bytes);
+        Assert.HasCount(Clients + 1, (await _node.ConverseAsync("CLIENT LIST\r\n")).Split($" multi={Queued.Length} "));
+        await Task.WhenAll(clients.Select(static client => client.SendAsync("EXEC\r\nPING\r\n")));
+        await AssertAllReceiveAsync(clients, $"*{Queued.Length}\r\n{string.Concat(Queued)}+PONG\r\n");
+        Assert.IsFalse(Budget.MustSpillTransaction(ownBytes: 0));
+    }
+
+    [TestMethod]
+    [DataRow("DISCARD", "+OK")]
+    [DataRow("RESET", "+RESET")]
+    [DataRow("QUIT", "+OK")]
+    [DataRow("ECHO\r\nEXEC", "-ERR wrong number of arguments for 'echo' command\r\n-EXECABORT Transaction discarded because of previous errors.")]
+    public async Task SpilledTransactions_ThatDoNotRun_FreeTheirFiles(string end, string reply)
+    {
+        MemoryConnection[] clients = await BeginTransactionsAsync();
+        Assert.IsGreaterThan(0, Budget.Spill.Bytes);
+
+        await Task.WhenAll(clients.Select(client => client.SendAsync($"{end}\r\n")));
+
+        await AssertAllReceiveAsync(clients, $"{reply}\r\n");
+    }
+
+    [TestMethod]
+    public async Task SpilledTransaction_OnAFullHeap_IsDiscardedWhole()
+    {
+        MemoryConnection client = (await BeginTransactionsAsync())[^1];
+        await client.SendAsync("BAG.PUT other a v\r\n");
+        await client.ReceiveAsync("+QUEUED\r\n".Length);
+        Budget.Room = new HeapRoom(HeapBytes, static () => HeapBytes / 10 * 9, static () => { }, _node.Time);
+
+        await client.SendAsync("EXEC\r\nBAG.COUNT other\r\n");
+
+        const string Expected = "-EXECABORT Transaction discarded because of: OOM command not allowed when used memory > 'maxmemory'.\r\n:0\r\n";
+        Assert.AreEqual(Expected, await client.ReceiveAsync(Expected.Length));
+    }
+
+    [TestMethod]
     public void Request_SpilledAtAnyByte_ToAFailingDisk_KeepsItsArguments()
     {
         var random = new Random(1);
@@ -208,6 +258,19 @@ public sealed class BufferSpillTests : IAsyncDisposable
                 return _node.Clients.Sessions[^1].Buffers.InputBytes >= Value.Length - MissingBytes && Budget.LargeRequests.Count == 0;
             });
             await sent;
+        }
+
+        return clients;
+    }
+
+    private async Task<MemoryConnection[]> BeginTransactionsAsync()
+    {
+        string expected = $"+OK\r\n{string.Concat(Queued.Select(static _ => "+QUEUED\r\n"))}";
+        var clients = new MemoryConnection[Clients];
+        for (int i = 0; i < Clients; i++)
+        {
+            await SendInPartsAsync(clients[i] = _node.Connect(), $"MULTI\r\n{string.Concat(Queued.Select(static word => $"*2\r\n$4\r\nECHO\r\n{word}"))}");
+            Assert.AreEqual(expected, await clients[i].ReceiveAsync(expected.Length));
         }
 
         return clients;
