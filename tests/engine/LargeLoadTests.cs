@@ -1,7 +1,9 @@
+using Marekvs.Abstractions.Crdt;
 using Marekvs.Modules.Hashes;
 using Marekvs.Modules.Lists;
 using Marekvs.Modules.Streams;
 using Marekvs.Modules.Strings;
+using Marekvs.Storage.Engine.Resident;
 using Marekvs.Testing;
 
 namespace Marekvs.Storage.Engine.Tests;
@@ -70,6 +72,34 @@ public sealed class LargeLoadTests : IAsyncDisposable
         Assert.IsFalse(TryFinish(calls[3]), "the third is first");
         Assert.IsTrue(TryFinish(calls[2]));
         Assert.IsTrue(TryFinish(calls[3]));
+    }
+
+    /// <summary>The average size of the elements does not give away such a read.</summary>
+    [TestMethod]
+    public async Task QueuedRead_OfAnElement_DoesNotPinIt()
+    {
+        var store = new SortedStore();
+        await using var runner = new KeyspaceRunner(RunnerSettings.RowForEach with { ReaderThreads = 1 }, store, new HashesModule());
+        runner.Run("HSET h a 1 b 2");
+        await runner.ReopenAsync();
+        runner.Run("HLEN h");
+        var gate = new TaskCompletionSource();
+        store.BeforeGet = gate.Task.Wait;
+
+        Task<string>[] reads = [runner.Connect().Start("HGET h a"), runner.Connect().Start("HGET h b")];
+        KeyspaceData data = runner.Keyspace.Data;
+        KeyEntry entry = data.ShardOf(KeyspaceData.PartitionOf("h"u8)).Find(data.HashOf("h"u8), "h"u8)!;
+        var suffix = new RecordWriter();
+        ElementSuffix.Write(suffix, data.Types.TypeOf(entry)!.Kind, "b"u8);
+        bool isPinned;
+        lock (data.ShardOf(entry.Partition).Lock)
+        {
+            isPinned = entry.Elements!.Pins.Has(suffix.ToArray());
+        }
+
+        gate.SetResult();
+        Assert.IsFalse(isPinned);
+        Assert.AreEqual(Resp.Bulk("1") + Resp.Bulk("2"), string.Concat(await Task.WhenAll(reads)));
     }
 
     [TestMethod]

@@ -67,6 +67,7 @@ internal sealed class CallPages(KeyspaceData data, ColdReader reader, ColdNeeds 
         Invariant.That(missing.Length > 0, "a call that cannot be parked reads nothing but elements of its key");
         foreach (ColdElement element in missing.Where(static element => !element.Elements.Knows(element.Suffix)))
         {
+            Supplies.Pin(element);
             reader.LoadElement(element.Entry, element.Suffix);
         }
 

@@ -130,7 +130,7 @@ internal sealed class ColdNeeds
         }
     }
 
-    /// <summary>Makes the request for a parked call, which from now on keeps what it asks for in memory; the locks of
+    /// <summary>Makes the request for a parked call, which from now on pins the keys that it asks parts of; the locks of
     /// the call's shards are held.</summary>
     public ColdRequest For(CallTicket ticket)
     {
@@ -138,7 +138,7 @@ internal sealed class ColdNeeds
         ticket.Supplies.ElementMisses += _elements.Count + _elementPages.Count > 0 ? 1 : 0;
         foreach (ColdElement element in _elements)
         {
-            ticket.Supplies.Pin(element);
+            ticket.Supplies.Pin(element.Entry);
         }
 
         foreach (ElementPageRequest page in _elementPages)

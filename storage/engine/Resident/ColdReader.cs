@@ -522,16 +522,33 @@ internal sealed class ColdReader : IDisposable
         for (int from = 0, to; from < request.Elements.Length && !request.Supplies.IsExhausted; from = to)
         {
             to = Math.Min(request.Elements.Length, (2 * from) + 4);
-            request.Supplies.Bytes += LoadElements(request.Elements[from..to], mayEvict) +
-                request.Elements.Take(from..to).Sum(static element => CallSupplies.ItemBytes + (long)element.Suffix.Length);
+            ColdElement[] batch = request.Elements[from..to];
+            request.Supplies.Bytes += LoadElements(Array.FindAll(batch, element => TryPin(element, request.Supplies)), mayEvict) +
+                batch.Sum(static element => CallSupplies.ItemBytes + (long)element.Suffix.Length);
         }
 
         return true;
     }
 
+    /// <summary>An element is pinned only now. While its request was queued, the pin would have kept what other calls loaded.</summary>
+    /// <returns>False if its collection has been renamed, and may be guarded by another lock.</returns>
+    private bool TryPin(in ColdElement element, CallSupplies supplies)
+    {
+        lock (_data.ShardOf(element.Entry.Partition).Lock)
+        {
+            if (element.Entry.Elements != element.Elements)
+            {
+                return false;
+            }
+
+            supplies.Pin(element);
+            return true;
+        }
+    }
+
     /// <summary>
     /// Brings elements of paged collections in, each key's together. No epoch has to be compared: an element that is
-    /// not in memory has not changed since it was missed, because it is kept once it is, and only the collection as a
+    /// not in memory has not changed since it was pinned, because it is kept once it is, and only the collection as a
     /// whole can have gone.
     /// </summary>
     /// <returns>The bytes read.</returns>
