@@ -27,6 +27,9 @@ public sealed class MemoryGovernor
     /// <summary>The ceiling gains one in this many bytes of the headroom per <see cref="RaiseEvery"/>.</summary>
     private const int RaiseShare = 16;
 
+    /// <summary>About how long a large allocation takes to be filled and copied on busy cores.</summary>
+    private const double InFlightSeconds = 0.06;
+
     private static readonly TimeSpan RaiseEvery = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(10);
 
@@ -42,6 +45,10 @@ public sealed class MemoryGovernor
     private long _heapKeyBytesMax;
     private long _ceiling = long.MaxValue;
     private long _adjustedAt;
+
+    // An exponential moving average.
+    private double _largeBytesPerSecond;
+    private long _checkedAt;
 
     // The lowest readings since the last collection, which approximate what is live.
     private long _residentLow;
@@ -82,8 +89,9 @@ public sealed class MemoryGovernor
     public long KeyCeiling => Volatile.Read(ref _ceiling);
 
     /// <summary>Covers what is allocated between two checks, by the collection itself, and meanwhile by the threads of the store.
-    /// Batches and filters grow with the target.</summary>
-    private long MarginBytes => Math.Clamp(_targetBytes / 11, MarginBytesMin, MarginBytesMax);
+    /// Batches and filters grow with the target, and several threads can pass a check before their large allocations are resident.</summary>
+    private long MarginBytes =>
+        Math.Clamp(_targetBytes / 11, MarginBytesMin, MarginBytesMax) + (long)Math.Min(_largeBytesPerSecond * InFlightSeconds, MarginBytesMin);
 
     /// <summary>Sets the target.</summary>
     /// <param name="targetBytes">The RSS to stay under; 0 for none.</param>
@@ -116,6 +124,9 @@ public sealed class MemoryGovernor
                 return;
             }
 
+            _largeBytesPerSecond *= Math.Exp(-_time.GetElapsedTime(_checkedAt).TotalSeconds);
+            _largeBytesPerSecond += comingBytes > Megabyte ? comingBytes : 0;
+            _checkedAt = _time.GetTimestamp();
             _process.CollectYoung(_youngBytes);
             (long resident, long heap) = (_process.ResidentBytes, _process.HeapBytes);
             (_residentLow, _heapLow) = (Math.Min(_residentLow, resident), Math.Min(_heapLow, heap));

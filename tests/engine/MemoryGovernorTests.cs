@@ -96,6 +96,22 @@ public sealed class MemoryGovernorTests
         Assert.IsLessThan(318 * Megabyte, _process.ResidentBytes + _reserveBytes);
     }
 
+    [TestMethod]
+    public void LargeAllocations_OfThreadsThatCheckTogether_StayUnderTheTarget()
+    {
+        const long Bytes = 9 * Megabyte;
+        SetTarget(50, 240);
+        Write(20);
+        for (int round = 0; round < 100; round++)
+        {
+            int threads = Math.Min(5, 1 + (round / 10));
+            _time.Advance(TimeSpan.FromMilliseconds(50));
+            Enumerable.Repeat(Bytes, threads).ToList().ForEach(_governor.Check);
+            _process.CommittedBytes = _process.HeapBytes += threads * Bytes;
+            Assert.IsLessThan(240 * Megabyte, _process.ResidentBytes);
+        }
+    }
+
     private void SetTarget(int keyMegabytes, int targetMegabytes)
     {
         _keyBytesMax = keyMegabytes * Megabyte;

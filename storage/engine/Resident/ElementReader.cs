@@ -21,7 +21,7 @@ internal sealed class ElementReader(IStore store, HeapRoom room)
     private RecordState Read(KeyEntry entry, Collection elements, ReadOnlySpan<byte> suffix)
     {
         byte[]? value = store.Get(StorageKeys.Element(StoredName.SpaceOf(entry.Name), elements.ObjectId, suffix));
-        room.PaceThread();
+        room.PaceThread(comingBytes: value?.Length ?? 0);
         return value is null ? default : elements.Decode(value);
     }
 
