@@ -45,6 +45,8 @@ public sealed class RecordWriter
     /// <summary>A copy of what was written.</summary>
     public byte[] ToArray()
     {
+        PaceLarge(Length);
+
         // Streams make many large ones: clearing them first would cost as much as filling them.
         byte[] copy = GC.AllocateUninitializedArray<byte>(Length);
         Written.CopyTo(copy);
@@ -171,6 +173,15 @@ public sealed class RecordWriter
 
     internal void Reset(int capacity) => (_buffer, Length) = (new byte[capacity], 0);
 
+    /// <summary>An allocation that cannot be refused still counts towards the memory budget.</summary>
+    private static void PaceLarge(int bytes)
+    {
+        if (bytes >= HeapRoom.AskFrom)
+        {
+            HeapRoom.OfProcess.Pace(bytes);
+        }
+    }
+
     private void Grow(int count)
     {
         long needed = (long)Length + count;
@@ -189,6 +200,7 @@ public sealed class RecordWriter
 
         if (Room is null || size < HeapRoom.AskFrom)
         {
+            PaceLarge(size);
             Array.Resize(ref _buffer, size);
             return;
         }

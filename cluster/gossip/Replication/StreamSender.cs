@@ -1,3 +1,4 @@
+using Marekvs.Abstractions;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Cluster.Gossip.AntiEntropy;
@@ -217,17 +218,16 @@ internal sealed class StreamSender(IReplica replica, ReplicationOptions options)
         SentBytes += _entries.Length;
         _isFull = _entries.Length >= options.BatchBytes / 2;
         _message.Clear();
-        BatchMessage.Write(
-            _message, _origin, _version, new JournalRange(_sent, _read, _closed), _isAwaited, _entries.Written);
+        BatchMessage.Write(_message, _origin, _version, new JournalRange(_sent, _read, _closed), _isAwaited, entries: []);
+        HeapRoom.OfProcess.Pace(_entries.Length);
+        byte[] batch = [.. _message.Written, .. _entries.Written];
         _isAwaited = false;
         long until = now + (_entries.Length / BytesPerMillisecond);
         _underWay = until > _underWay.Until ? (_sent, until) : _underWay;
         _sent = _read;
-        byte[] batch = _message.ToArray();
 
-        // Frees the copies of a large entry, which would stay while the window is full.
+        // Frees the copy of a large entry, which would stay while the window is full.
         _entries.Clear();
-        _message.Clear();
         return batch;
     }
 

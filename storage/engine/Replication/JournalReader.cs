@@ -83,20 +83,22 @@ internal sealed class JournalReader(
         }
 
         // Peers that keep up read the same parts one after the other.
-        if (from != _lastRange.From || _lastRange.To <= from || bytesMax != _lastMax)
+        if (from == _lastRange.From && _lastRange.To > from && bytesMax == _lastMax)
         {
-            _last.Clear();
-            _lastRange = default;
-            (_lastRange, _lastMax) = (ReadAnew(from, bytesMax, wanted, _last), bytesMax);
+            entries.WriteBytes(_last.Written);
+            return _lastRange;
         }
 
-        entries.WriteBytes(_last.Written);
-        JournalRange range = _lastRange;
-        if (_last.Length > bytesMax)
+        int start = entries.Length;
+        JournalRange range = ReadAnew(from, bytesMax, wanted, entries);
+
+        // The copy of a large entry would stay while the peers' windows are full.
+        if (entries.Length <= bytesMax)
         {
-            // A large entry is not worth its memory: it would stay while the peers' windows are full.
             _last.Clear();
             _lastRange = default;
+            _last.WriteBytes(entries.Written[start..]);
+            (_lastRange, _lastMax) = (range, bytesMax);
         }
 
         return range;
