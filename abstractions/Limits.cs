@@ -117,6 +117,9 @@ public static class Limits
     /// <summary>The estimated overhead of a queued command, a subscription or a watched or tracked key.</summary>
     public const int ClientEntryBytes = 256;
 
+    /// <summary>The keys tracked for client-side caching take one in this many bytes of the heap.</summary>
+    public const int TrackingHeapShare = 6;
+
     /// <summary>The estimated memory of a connection with its smallest buffers.</summary>
     public const int ConnectionBytes = 16 * 1024;
 

@@ -20,6 +20,7 @@ public sealed class ClientTracking : IClientTracker, IInfoFields
 
     private readonly Lock _lock = new();
     private readonly IClientDirectory _clients;
+    private readonly IMemoryBudget? _budget;
     private readonly TrackedKeys _keys;
     private readonly TrackedPrefixes _prefixes = new();
     private int _count;
@@ -28,9 +29,10 @@ public sealed class ClientTracking : IClientTracker, IInfoFields
     /// <summary>Creates a table without trackers.</summary>
     /// <param name="clients">All connections.</param>
     /// <param name="config">Has the size of the table.</param>
-    public ClientTracking(IClientDirectory clients, IRuntimeConfig config)
+    /// <param name="budget">Limits its memory.</param>
+    public ClientTracking(IClientDirectory clients, IRuntimeConfig config, IMemoryBudget? budget = null)
     {
-        _clients = clients;
+        (_clients, _budget) = (clients, budget);
         _keys = new TrackedKeys(id => clients.Find(id) is not null);
         config.Changed += () =>
         {
@@ -167,7 +169,7 @@ public sealed class ClientTracking : IClientTracker, IInfoFields
 
     private void ForgetDownTo(long most)
     {
-        while (_keys.Count > most && _keys.TakeAny(out byte[] key) is { } readers)
+        while ((_keys.Count > most || _keys.Bytes > _budget?.HeapBytes / Limits.TrackingHeapShare) && _keys.TakeAny(out byte[] key) is { } readers)
         {
             Invalidate(key, readers, by: null);
         }

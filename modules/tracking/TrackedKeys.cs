@@ -7,10 +7,15 @@ internal sealed class TrackedKeys
 {
     private const int Stripes = 32;
 
+    // About what the table's entry, the name's array and the set of readers take.
+    private const int KeyBytes = 96;
+    private const int ReaderBytes = 48;
+
     private readonly Stripe[] _stripes = [.. Enumerable.Range(0, Stripes).Select(_ => new Stripe())];
     private readonly Func<long, bool> _isThere;
     private long _keys;
     private long _items;
+    private long _nameBytes;
     private int _next;
 
     /// <summary>Creates an empty table.</summary>
@@ -22,6 +27,9 @@ internal sealed class TrackedKeys
 
     /// <summary>Keys, each times its readers.</summary>
     public long Items => Interlocked.Read(ref _items);
+
+    /// <summary>An estimate of its memory.</summary>
+    public long Bytes => Interlocked.Read(ref _nameBytes) + (Count * KeyBytes) + (Items * ReaderBytes);
 
     /// <summary>Notes that a connection has read a key.</summary>
     /// <param name="key">The key.</param>
@@ -36,6 +44,7 @@ internal sealed class TrackedKeys
                 stripe.Keys.Add(key.ToArray(), new KeyReaders(reader));
                 Interlocked.Increment(ref _keys);
                 Interlocked.Increment(ref _items);
+                Interlocked.Add(ref _nameBytes, key.Length);
                 return;
             }
 
@@ -53,11 +62,11 @@ internal sealed class TrackedKeys
         Stripe stripe = StripeOf(key);
         lock (stripe.Lock)
         {
-            return stripe.Lookup.Remove(key, out _, out KeyReaders? readers) ? Forget(readers) : null;
+            return stripe.Lookup.Remove(key, out _, out KeyReaders? readers) ? Forget(key, readers) : null;
         }
     }
 
-    /// <summary>Takes some key out.</summary>
+    /// <summary>Takes one of the older keys out.</summary>
     /// <param name="key">The key.</param>
     /// <returns>Who has read it; null when there is none.</returns>
     public KeyReaders? TakeAny(out byte[] key)
@@ -67,11 +76,14 @@ internal sealed class TrackedKeys
             Stripe stripe = _stripes[(uint)Interlocked.Increment(ref _next) % Stripes];
             lock (stripe.Lock)
             {
-                foreach ((byte[] name, KeyReaders readers) in stripe.Keys)
+                while (stripe.Keys.Count > 0)
                 {
-                    key = name;
-                    stripe.Keys.Remove(name);
-                    return Forget(readers);
+                    stripe.Victims = stripe.Victims.Count > 0 ? stripe.Victims : new(stripe.Keys.Keys);
+                    key = stripe.Victims.Dequeue();
+                    if (stripe.Keys.Remove(key, out KeyReaders? readers))
+                    {
+                        return Forget(key, readers);
+                    }
                 }
             }
         }
@@ -87,18 +99,19 @@ internal sealed class TrackedKeys
         {
             lock (stripe.Lock)
             {
-                foreach (KeyReaders readers in stripe.Keys.Values)
+                foreach ((byte[] key, KeyReaders readers) in stripe.Keys)
                 {
-                    Forget(readers);
+                    Forget(key, readers);
                 }
 
-                stripe.Keys = new(BytesComparer.Instance);
+                (stripe.Keys, stripe.Victims) = (new(BytesComparer.Instance), new());
             }
         }
     }
 
-    private KeyReaders Forget(KeyReaders readers)
+    private KeyReaders Forget(ReadOnlySpan<byte> key, KeyReaders readers)
     {
+        Interlocked.Add(ref _nameBytes, -key.Length);
         Interlocked.Decrement(ref _keys);
         Interlocked.Add(ref _items, -readers.Count);
         return readers;
@@ -112,6 +125,9 @@ internal sealed class TrackedKeys
         public Lock Lock { get; } = new();
 
         public Dictionary<byte[], KeyReaders> Keys { get; set; } = new(BytesComparer.Instance);
+
+        /// <summary>The keys of an earlier moment. A dictionary reuses its free slots, so its own first key is often the newest.</summary>
+        public Queue<byte[]> Victims { get; set; } = new();
 
         public Dictionary<byte[], KeyReaders>.AlternateLookup<ReadOnlySpan<byte>> Lookup =>
             Keys.GetAlternateLookup<ReadOnlySpan<byte>>();

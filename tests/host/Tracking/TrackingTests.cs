@@ -73,6 +73,33 @@ public sealed class TrackingTests
     }
 
     [TestMethod]
+    public async Task Table_BeyondItsShareOfMemory_InvalidatesOldKeys()
+    {
+        const int Keys = 3000;
+        await using TestNode node = await AclNode.StartAsync();
+        using RedisConnection client = Connect(node);
+        using RedisConnection other = node.Connect();
+        other.Run("CONFIG SET maxmemory 50mb");
+        client.Run("CLIENT TRACKING ON");
+        string[] keys = [.. Enumerable.Range(0, Keys).Select(static i => $"{i}".PadRight(10_000, 'k'))];
+        HashSet<string> told = [];
+
+        foreach (string key in keys)
+        {
+            client.Run($"GET {key}");
+            for (string reply = client.Run("PING"); reply != "+PONG\r\n"; reply = client.ReadReply())
+            {
+                told.Add(reply);
+            }
+        }
+
+        // The heap's share is 144 MiB, since this store has no cache.
+        Assert.IsInRange(2400, 2516, Keys - told.Count);
+        Assert.AreEqual(Keys - told.Count, Figures(other).Item1);
+        Assert.IsFalse(keys[^100..].Select(static key => Invalidation(key)).Any(told.Contains), "the newest keys stay");
+    }
+
+    [TestMethod]
     public async Task Info_Trackers_CountsKeysReadersAndPrefixes()
     {
         await using TestNode node = await AclNode.StartAsync();
