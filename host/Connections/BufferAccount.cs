@@ -30,7 +30,7 @@ internal sealed class BufferAccount(BufferBudget budget)
     /// <summary>Whether the input cannot be run: the rest of its command is missing, or it is queued behind a blocked command.</summary>
     public bool IsInputStuck { get; set; }
 
-    /// <summary>Whether its command waits for the store or the replicas to catch up, which is not the client's fault.</summary>
+    /// <summary>Whether its command waits for the store, the replicas or the end of a pause, which is not the client's fault.</summary>
     public bool IsThrottled { get; set; }
 
     /// <summary>Whether its current command has asked for stalled clients to be evicted. It does so once, since its reply may never fit.

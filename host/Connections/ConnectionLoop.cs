@@ -453,7 +453,7 @@ internal sealed class ConnectionLoop
         }
 
         _session.Clients.Memory.Budget.LargeRequests.NoteReceived(_session.Buffers, _reader.BufferBytes + _session.Transaction.MemoryBytes);
-        if (!EndsSoon(step))
+        if (step != Step.Held && !EndsSoon(step))
         {
             LeaveRequestQueue();
         }
@@ -487,6 +487,7 @@ internal sealed class ConnectionLoop
     /// noticed and pushes go out.</summary>
     private async ValueTask<bool> WaitWatchingAsync(SessionWait wait)
     {
+        _session.Buffers.IsThrottled = wait == SessionWait.Pause;
         _session.BeginWait(wait);
         Task? woken = null;
         Task? ready = wait != SessionWait.Keys ? null
@@ -526,6 +527,7 @@ internal sealed class ConnectionLoop
             bool isOver = ready?.IsCompleted ?? !_dispatcher.IsHeld(_session, _session.LastCommand!);
             if (isOver || _session.Wait == SessionWait.Unblocked)
             {
+                _session.Buffers.IsThrottled = false;
                 if (_session.EndWait() == SessionWait.Unblocked)
                 {
                     await GiveUpAsync(ready!);

@@ -154,6 +154,28 @@ public sealed class BufferSpillTests : IAsyncDisposable
     }
 
     [TestMethod]
+    public async Task LargeWrites_DuringAPause_StayWithinTheBudget_AndRunAfterIt()
+    {
+        await _node.ConverseAsync("CLIENT PAUSE 100000 WRITE\r\n");
+        var clients = new MemoryConnection[Clients];
+        List<Task> sent = [];
+        for (int i = 0; i < Clients; i++)
+        {
+            string request = $"*4\r\n$7\r\nBAG.PUT\r\n$3\r\nk{i:00}\r\n$1\r\na\r\n{Reply}";
+            await (clients[i] = _node.Connect()).SendAsync(request[..50_000]);
+            await Eventually.HoldsAsync("its beginning is received", () => _node.Clients.Sessions[^1].Buffers.InputBytes > 0);
+            sent.Add(SendInPartsAsync(clients[i], request[50_000..]));
+            await Eventually.HoldsAsync("it waits", () =>
+                _node.Clients.Sessions.Count(static session => session.Wait == SessionWait.Pause) + Budget.LargeRequests.Count == i + 1);
+        }
+
+        Assert.IsLessThan(HeapBytes / 3, Budget.Bytes - Budget.Spill.Bytes);
+        await _node.ConverseAsync("CLIENT UNPAUSE\r\n");
+        await Task.WhenAll(sent);
+        await AssertAllReceiveAsync(clients, ":1\r\n");
+    }
+
+    [TestMethod]
     public async Task KilledSenders_FreeTheirFiles()
     {
         await BeginRequestsAsync();
