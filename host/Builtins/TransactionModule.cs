@@ -1,8 +1,8 @@
+using Marekvs.Abstractions;
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Modules;
 using Marekvs.Abstractions.Records;
 using Marekvs.Host.Connections;
-using Marekvs.Storage.Engine;
 using static Marekvs.Abstractions.Commands.CommandFlags;
 using static Marekvs.Abstractions.Commands.CommandRows;
 
@@ -84,19 +84,18 @@ internal sealed class TransactionModule : IModule
             return Reply.Error("ERR WATCH inside MULTI is not allowed"u8);
         }
 
+        HashSet<byte[]> unwatched = new(BytesComparer.Instance);
         for (int i = 1; i < call.Args.Count; i++)
         {
-            call.Keyspace.OpenToRead(call.Args[i]);
+            unwatched.Add(call.Keyspace.StoredNameOf(call.Keyspace.OpenToRead(call.Args[i])));
         }
 
-        Transaction transaction = session.Transaction.Commands;
+        unwatched.ExceptWith(session.Transaction.Commands.Watches.Select(static watch => watch.Name));
         var watches = new List<KeyWatch>();
         for (int i = 1; i < call.Args.Count; i++)
         {
             Key key = call.Keyspace.OpenToRead(call.Args[i]);
-            byte[] name = call.Keyspace.StoredNameOf(key);
-            bool isWatched = transaction.Watches.Concat(watches).Any(watch => watch.Name.AsSpan().SequenceEqual(name));
-            if (!isWatched && call.Keyspace.Watch(key) is { } watch)
+            if (unwatched.Remove(call.Keyspace.StoredNameOf(key)) && call.Keyspace.Watch(key) is { } watch)
             {
                 watches.Add(watch);
             }

@@ -116,6 +116,13 @@ public sealed class TransactionTests
     }
 
     [TestMethod]
+    public async Task Watch_OfRepeatedKeys_CountsEachOnce()
+    {
+        await using NodeRunner node = new();
+        Assert.Contains(" watch=3 ", await node.ConverseAsync("watch a b a\r\nwatch b c c\r\nclient info\r\n"));
+    }
+
+    [TestMethod]
     public async Task Exec_AnErrorWhileRunning_LeavesTheOthersInPlace()
     {
         await using NodeRunner node = new();
