@@ -20,9 +20,6 @@ namespace Marekvs.Host.Connections;
 /// </summary>
 internal sealed class ConnectionLoop
 {
-    /// <summary>So much is always received behind a blocked command, so that a client that leaves is noticed.</summary>
-    private const int QueuedBytesFree = 4096;
-
     /// <summary>How often a client that is kept from sending looks whether there is room again.</summary>
     private static readonly TimeSpan ReadAheadRetry = TimeSpan.FromSeconds(1);
 
@@ -33,11 +30,11 @@ internal sealed class ConnectionLoop
     private readonly ClientOutput _output;
     private readonly ReceivedInput _input = new();
     private readonly RespReader _reader;
+    private readonly ConnectionBuffers _buffers;
     private readonly Turn _turn;
     private long _syncedPosition;
     private int _foreseen;
     private bool _isTrusted;
-    private bool _isRequestQueued;
 
     // The last pipeline took a glance. If the next does too, its keys are fetched while the owners are at work.
     private bool _hasGlanced;
@@ -60,13 +57,12 @@ internal sealed class ConnectionLoop
         _pipe = connection.Transport.Input;
         _output = session.Output;
         _reader = new RespReader { MayGrow = () => session.Clients.Memory.Budget.HasRoomForRequest };
+        _buffers = new ConnectionBuffers(session, _reader, _input);
         _turn = new Turn(session.Clients.Time);
         (_pipe as SocketReader)?.LimitSegments(() => session.Clients.Memory.PartBytes);
         session.Ticket.NextKeys = () => PipelineKeys.List(session, _input.Segment.Span, _input.Offset);
         session.Clients.Memory.Room.Pace(Limits.ConnectionBytes);
     }
-
-    private bool IsInLargeRequest => _reader is { IsInCommand: true, BufferBytes: >= LargeRequestQueue.BytesMin };
 
     private static ReadOnlySpan<byte> Evicted =>
         "-OOM the connection is closed for lack of memory; commands without a reply may have been executed\r\n"u8;
@@ -110,7 +106,8 @@ internal sealed class ConnectionLoop
                     _session.Buffers.RoundTrips += _reader.IsInCommand ? 0 : 1;
                 }
             }
-            while (next == Step.Next && (!IsInLargeRequest || TrySpillRequest() || await _turn.Watch(QueueRequestAsync())));
+            while (next == Step.Next &&
+                (!_buffers.IsInLargeRequest || (_isTrusted && _buffers.TrySpillRequest()) || await _turn.Watch(_buffers.QueueRequestAsync(isSpilled: false))));
         }
         catch (Exception e) when (OutOfMemoryGuard.Matches(e))
         {
@@ -207,7 +204,7 @@ internal sealed class ConnectionLoop
 
             if (step == Step.Next && _input.IsUsedUp)
             {
-                CountInput(_input.Release(_pipe));
+                _buffers.CountReleased(_input.Release(_pipe));
                 return Step.Send;
             }
 
@@ -326,7 +323,7 @@ internal sealed class ConnectionLoop
     private Step DispatchSpilled(ReadOnlySpan<byte> span)
     {
         bool isLoaded = _reader.TryLoad();
-        CountBuffers();
+        _buffers.Count(_unfinished);
         return isLoaded ? _dispatcher.Dispatch(_session, _reader.Args(span), span[_input.Offset..]) : _dispatcher.RejectUnread(_session);
     }
 
@@ -375,7 +372,7 @@ internal sealed class ConnectionLoop
         Step.Away => WaitForNodeAsync(),
         Step.Held => WaitWatchingAsync(SessionWait.Pause),
         Step.Deferred => WaitForMemoryAsync(),
-        Step.Spilled => QueueRequestAsync(),
+        Step.Spilled => _buffers.QueueRequestAsync(isSpilled: true),
         _ => ValueTask.FromResult(true),
     };
 
@@ -410,61 +407,12 @@ internal sealed class ConnectionLoop
         return !_session.IsKilled;
     }
 
-    /// <summary>A spilled request needs no turn until it is whole, so its sender delays nobody.</summary>
-    private bool TrySpillRequest()
-    {
-        BufferBudget budget = _session.Clients.Memory.Budget;
-        bool isDue = _isTrusted && (_reader.SpilledBytes > 0 || budget.MustSpillRequest(_session.Buffers));
-        if (!isDue || !_reader.TrySpill(() => new InputSpillQueue(budget.Spill)))
-        {
-            return false;
-        }
-
-        CountBuffers();
-        LeaveRequestQueue();
-        return true;
-    }
-
-    /// <summary>Waits until a large request may take its memory.</summary>
-    private async ValueTask<bool> QueueRequestAsync()
-    {
-        if (_isRequestQueued || (_unfinished != Step.Spilled && !_session.Clients.Memory.Budget.IsInputFullFor(_session.Buffers)))
-        {
-            return true;
-        }
-
-        (_isRequestQueued, _session.Buffers.IsInputStuck) = (true, false);
-        Task turn = _session.Clients.Memory.Budget.LargeRequests.Enter(_session.Buffers);
-        if (!_session.IsKilled && !_session.IsClosing)
-        {
-            await turn;
-        }
-
-        (_session.LastInteraction, _session.Buffers.IsInputStuck) = (_session.Clients.Time.GetTimestamp(), true);
-        return !_session.IsKilled;
-    }
-
     /// <summary>A request counts in the queue for as long as it keeps its buffer, unless it blocks.</summary>
     private void EndQueuedRequest(Step step)
     {
-        if (!_isRequestQueued)
+        if (_buffers.IsRequestQueued)
         {
-            return;
-        }
-
-        _session.Clients.Memory.Budget.LargeRequests.NoteReceived(_session.Buffers, _reader.BufferBytes + _session.Transaction.MemoryBytes);
-        if (step != Step.Held && !EndsSoon(step))
-        {
-            LeaveRequestQueue();
-        }
-    }
-
-    private void LeaveRequestQueue()
-    {
-        if (_isRequestQueued)
-        {
-            _isRequestQueued = false;
-            _session.Clients.Memory.Budget.LargeRequests.Leave(_session.Buffers);
+            _buffers.NoteRequestReceived(keepsPlace: step == Step.Held || EndsSoon(step));
         }
     }
 
@@ -513,8 +461,8 @@ internal sealed class ConnectionLoop
             }
 
             // Before the reasons for a wake are checked, so that none is missed.
-            woken = _input.Length > QueuedBytesFree && !_session.Clients.Memory.MayReadAhead(_session) ? _session.WhenWoken() : null;
-            if (_input.HasEnded || _session.IsClosing || IsTooMuch(_input.Length) || !await SendAsync())
+            woken = _buffers.HasQueuedInput && !_session.Clients.Memory.MayReadAhead(_session) ? _session.WhenWoken() : null;
+            if (_input.HasEnded || _session.IsClosing || _buffers.TryKillForInput() || !await SendAsync())
             {
                 return false;
             }
@@ -555,32 +503,9 @@ internal sealed class ConnectionLoop
             _reader.Keep(_input.Segment.Span);
         }
 
-        BufferBudget budget = _session.Clients.Memory.Budget;
-        long resident = _input.ResidentBytes;
-        long released = _input.Release(_pipe, budget.MustSpillPipeline(resident) ? budget.Spill : null);
-        CountInput(released);
-        ReportInput(resident - released);
+        _buffers.ReleaseBeforeReadAhead(_pipe);
         Begin(await _pipe.ReadAsync());
         return _turn.Spend(Turn.Receipt, _session.LastInteraction);
-    }
-
-    /// <summary>Whether more may be received behind what has not been run.</summary>
-    private static bool HasRoomFor(long unreadBytes) =>
-        unreadBytes < HeapRoom.AskFrom || HeapRoom.OfProcess.Has(HeapRoom.AskFrom);
-
-    private bool IsTooMuch(long unreadBytes)
-    {
-        if (unreadBytes > _session.Clients.Settings.QueryBufferLimit)
-        {
-            _statistics.CountQueryLimit();
-            _session.Kill();
-        }
-        else if (!HasRoomFor(unreadBytes))
-        {
-            _session.Clients.Memory.Evict(_session);
-        }
-
-        return _session.IsKilled;
     }
 
     /// <summary>Sends the replies and then the pushes, once they may be sent.</summary>
@@ -589,14 +514,14 @@ internal sealed class ConnectionLoop
     {
         if (_session.TakeLateReply() is { } late)
         {
-            CountBuffers();
+            _buffers.Count(_unfinished);
             byte[] reply = await late;
             _session.Writer.Raw(reply);
         }
 
         if (_session.Writer.Length == 0 && _session.Pushes.Bytes == 0)
         {
-            CountBuffers();
+            _buffers.Count(_unfinished);
             return !_session.IsKilled;
         }
 
@@ -627,7 +552,7 @@ internal sealed class ConnectionLoop
     private async ValueTask<bool> TrySyncAsync(Keyspace keyspace)
     {
         long position = _session.Ticket.JournalPosition;
-        CountBuffers();
+        _buffers.Count(_unfinished);
         try
         {
             await keyspace.WhenSynced(position);
@@ -649,7 +574,7 @@ internal sealed class ConnectionLoop
         bool isTaken = (length <= Limits.ReplyPartBytes || _session.Clients.KeepsHardLimit(_session, length)) &&
             _output.Send(writer.Written, writer);
         writer.Clear();
-        CountBuffers();
+        _buffers.Count(_unfinished);
         return isTaken && KeepsHardLimit();
     }
 
@@ -701,9 +626,9 @@ internal sealed class ConnectionLoop
                 SendPushes();
             }
 
-            CountBuffers();
+            _buffers.Count(_unfinished);
             _session.IsHeldBack = !_input.HasEnded &&
-                !(_isTrusted && _input.Length < Limits.CommandBytesAheadMax && memory.MayReadAhead(_session) && HasRoomFor(_input.Length));
+                !(_isTrusted && _input.Length < Limits.CommandBytesAheadMax && memory.MayReadAhead(_session) && _buffers.HasRoomForInput);
             if (_session.IsHeldBack || _input.HasEnded)
             {
                 await Task.WhenAny(taken, Task.Delay(ReadAheadRetry, _session.Clients.Time));
@@ -717,54 +642,5 @@ internal sealed class ConnectionLoop
 
         _session.IsHeldBack = false;
         return !_session.IsKilled;
-    }
-
-    /// <summary>Reports what the connection holds, and releases a reply buffer that it may not keep. This precedes every wait, so only
-    /// connections that have a thread hold more than the budget knows.</summary>
-    private void CountBuffers()
-    {
-        (RespWriter writer, BufferAccount account, ClientMemory memory) = (_session.Writer, _session.Buffers, _session.Clients.Memory);
-        long before = account.Bytes;
-
-        // A command that was rolled back may have left a large buffer with nothing in it.
-        int grown = writer.Capacity - Session.WriterBytesMin;
-        if (account.TryKeep(grown))
-        {
-            grown = 0;
-        }
-        else if (writer.Length == 0)
-        {
-            writer.Reset(Session.WriterBytesMin);
-            memory.Room.Pace(grown);
-            grown = 0;
-        }
-
-        account.SetReply(grown + _session.Ticket.StreamBytes);
-        ReportInput(_input.ResidentBytes);
-        account.IsInputStuck = _reader.IsInCommand || (_session.Wait == SessionWait.Keys && _input.Length > QueuedBytesFree);
-        account.HasReclaimed &= _unfinished != Step.Next;
-        memory.NoteGrowth(before, account.Bytes);
-
-        // A deferred read keeps its turn while its data is loaded.
-        if (_unfinished != Step.Parked)
-        {
-            memory.Budget.EndTurn(account);
-        }
-    }
-
-    private void ReportInput(long pipeBytes) => _session.Buffers.SetInput(pipeBytes + _reader.BufferBytes, _input.SpilledBytes + _reader.SpilledBytes);
-
-    private void CountInput(long bytes)
-    {
-        if (_input.IsUsedUp)
-        {
-            _session.QueryBytes = _reader.HeldBytes;
-        }
-
-        if (bytes > 0)
-        {
-            _session.Traffic.CountReleased(bytes);
-            _statistics.CountInput(bytes);
-        }
     }
 }

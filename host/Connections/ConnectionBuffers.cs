@@ -1,0 +1,157 @@
+using System.IO.Pipelines;
+using Marekvs.Abstractions;
+using Marekvs.Abstractions.Resp;
+using Marekvs.Host.Commands;
+using Marekvs.Host.Resp;
+
+namespace Marekvs.Host.Connections;
+
+/// <summary>Keeps the buffers of a <see cref="ConnectionLoop"/> within the <see cref="BufferBudget"/>: reports, queues and spills them.</summary>
+internal sealed class ConnectionBuffers(Session session, RespReader reader, ReceivedInput input)
+{
+    /// <summary>So much is always received behind a blocked command, so that a client that leaves is noticed.</summary>
+    private const int QueuedBytesFree = 4096;
+
+    public bool IsInLargeRequest => reader is { IsInCommand: true, BufferBytes: >= LargeRequestQueue.BytesMin };
+
+    /// <summary>Whether the current request has a place in the <see cref="LargeRequestQueue"/>.</summary>
+    public bool IsRequestQueued { get; private set; }
+
+    /// <summary>Whether more than a few commands wait behind the current one.</summary>
+    public bool HasQueuedInput => input.Length > QueuedBytesFree;
+
+    /// <summary>Whether more may be received behind what has not been run.</summary>
+    public bool HasRoomForInput => input.Length < HeapRoom.AskFrom || HeapRoom.OfProcess.Has(HeapRoom.AskFrom);
+
+    private BufferBudget Budget => session.Clients.Memory.Budget;
+
+    /// <summary>A spilled request needs no turn until it is whole, so its sender delays nobody.</summary>
+    public bool TrySpillRequest()
+    {
+        bool isDue = reader.SpilledBytes > 0 || Budget.MustSpillRequest(session.Buffers);
+        if (!isDue || !reader.TrySpill(() => new InputSpillQueue(Budget.Spill)))
+        {
+            return false;
+        }
+
+        Count(unfinished: Step.Next);
+        LeaveRequestQueue();
+        return true;
+    }
+
+    /// <summary>Waits until a large request may take its memory.</summary>
+    /// <returns>False if the client was killed meanwhile.</returns>
+    public async ValueTask<bool> QueueRequestAsync(bool isSpilled)
+    {
+        if (IsRequestQueued || (!isSpilled && !Budget.IsInputFullFor(session.Buffers)))
+        {
+            return true;
+        }
+
+        (IsRequestQueued, session.Buffers.IsInputStuck) = (true, false);
+        Task turn = Budget.LargeRequests.Enter(session.Buffers);
+        if (!session.IsKilled && !session.IsClosing)
+        {
+            await turn;
+        }
+
+        (session.LastInteraction, session.Buffers.IsInputStuck) = (session.Clients.Time.GetTimestamp(), true);
+        return !session.IsKilled;
+    }
+
+    /// <summary>Ends the turn of a queued request that has been dispatched.</summary>
+    public void NoteRequestReceived(bool keepsPlace)
+    {
+        Budget.LargeRequests.NoteReceived(session.Buffers, reader.BufferBytes + session.Transaction.MemoryBytes);
+        if (!keepsPlace)
+        {
+            LeaveRequestQueue();
+        }
+    }
+
+    /// <summary>Ends a read of the pipe while commands wait in it, and spills those if memory is short.</summary>
+    public void ReleaseBeforeReadAhead(PipeReader pipe)
+    {
+        long resident = input.ResidentBytes;
+        long released = input.Release(pipe, Budget.MustSpillPipeline(resident) ? Budget.Spill : null);
+        CountReleased(released);
+        ReportInput(resident - released);
+    }
+
+    /// <summary>Closes the connection if too much input waits.</summary>
+    /// <returns>Whether it is closed.</returns>
+    public bool TryKillForInput()
+    {
+        if (input.Length > session.Clients.Settings.QueryBufferLimit)
+        {
+            session.Clients.Statistics.CountQueryLimit();
+            session.Kill();
+        }
+        else if (!HasRoomForInput)
+        {
+            session.Clients.Memory.Evict(session);
+        }
+
+        return session.IsKilled;
+    }
+
+    /// <summary>Reports what the connection holds, and releases a reply buffer that it may not keep. This precedes every wait, so only
+    /// connections that have a thread hold more than the budget knows.</summary>
+    /// <param name="unfinished">What the current command waits for; <see cref="Step.Next"/> if there is none.</param>
+    public void Count(Step unfinished)
+    {
+        (RespWriter writer, BufferAccount account, ClientMemory memory) = (session.Writer, session.Buffers, session.Clients.Memory);
+        long before = account.Bytes;
+
+        // A command that was rolled back may have left a large buffer with nothing in it.
+        int grown = writer.Capacity - Session.WriterBytesMin;
+        if (account.TryKeep(grown))
+        {
+            grown = 0;
+        }
+        else if (writer.Length == 0)
+        {
+            writer.Reset(Session.WriterBytesMin);
+            memory.Room.Pace(grown);
+            grown = 0;
+        }
+
+        account.SetReply(grown + session.Ticket.StreamBytes);
+        ReportInput(input.ResidentBytes);
+        account.IsInputStuck = reader.IsInCommand || (session.Wait == SessionWait.Keys && HasQueuedInput);
+        account.HasReclaimed &= unfinished != Step.Next;
+        memory.NoteGrowth(before, account.Bytes);
+
+        // A deferred read keeps its turn while its data is loaded.
+        if (unfinished != Step.Parked)
+        {
+            memory.Budget.EndTurn(account);
+        }
+    }
+
+    /// <summary>Counts input that has left the pipe.</summary>
+    public void CountReleased(long bytes)
+    {
+        if (input.IsUsedUp)
+        {
+            session.QueryBytes = reader.HeldBytes;
+        }
+
+        if (bytes > 0)
+        {
+            session.Traffic.CountReleased(bytes);
+            session.Clients.Statistics.CountInput(bytes);
+        }
+    }
+
+    private void ReportInput(long pipeBytes) => session.Buffers.SetInput(pipeBytes + reader.BufferBytes, input.SpilledBytes + reader.SpilledBytes);
+
+    private void LeaveRequestQueue()
+    {
+        if (IsRequestQueued)
+        {
+            IsRequestQueued = false;
+            Budget.LargeRequests.Leave(session.Buffers);
+        }
+    }
+}
