@@ -311,7 +311,7 @@ internal static class SettingTable
 
     public static readonly Setting<long> TrackedKeysMax = new(
         "limits.trackedKeys", "MAREKVS_TRACKING_TABLE_MAX_KEYS", "1000000", LongNumber(0),
-        "Maximum number of keys tracked for client-side caching; 0: unlimited.");
+        "Maximum number of keys tracked for client-side caching; 0: as many as fit.");
 
     public static readonly Setting<OutputLimits> OutputBytesMax = new(
         "limits.output", "MAREKVS_OUTPUT_LIMITS", OutputLimitText.Format(OutputLimits.Default), OutputLimitText.Shape,
