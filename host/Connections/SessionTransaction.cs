@@ -70,7 +70,7 @@ internal sealed class SessionTransaction(Session session)
         }
 
         bool isTooLarge = ArgumentBytes > Limits.QueuedBytesMax;
-        if (!isTooLarge && TryAdd(entry, args))
+        if (!isTooLarge && MemoryBytes <= Budget.Room.Capacity && TryAdd(entry, args))
         {
             return default;
         }

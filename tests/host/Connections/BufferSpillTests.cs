@@ -238,6 +238,20 @@ public sealed class BufferSpillTests : IAsyncDisposable
     }
 
     [TestMethod]
+    public async Task SpilledTransaction_LargerThanTheHeap_IsRefusedBeforeExec()
+    {
+        await BeginTransactionsAsync();
+        long before = Budget.Spill.Bytes;
+        Budget.Room = new HeapRoom(HeapBytes, static () => 0, static () => { }, _node.Time);
+
+        string replies = await _node.ConverseAsync($"MULTI\r\n{string.Concat(Enumerable.Repeat("PING\r\n", HeapBytes / Limits.ClientEntryBytes))}EXEC\r\n");
+
+        Assert.Contains("+QUEUED\r\n-OOM", replies);
+        Assert.EndsWith("-EXECABORT Transaction discarded because of previous errors.\r\n", replies);
+        Assert.AreEqual(before, Budget.Spill.Bytes);
+    }
+
+    [TestMethod]
     public void Request_SpilledAtAnyByte_ToAFailingDisk_KeepsItsArguments()
     {
         var random = new Random(1);
