@@ -21,6 +21,8 @@ internal static class RocksDbSettings
     private const string Auto = "auto";
 
     private const int BloomBitsPerKey = 10;
+    private const long FileBytesMin = 8 * 1024 * 1024;
+    private const long FileBytesMax = 64 * 1024 * 1024;
 
     /// <summary>New files that are merged as one. Together they are as large as the level they are merged into, so that each
     /// of its bytes is written again for one that is new.</summary>
@@ -33,7 +35,13 @@ internal static class RocksDbSettings
     /// <summary>A key that is read from disk costs a whole block. Larger ones would save a tenth of the disk.</summary>
     private const ulong BlockBytes = 4 * 1024;
 
-    private const ulong MetadataBlockBytes = 4096;
+
+    /// <summary>A filter partition, for about 1,600 keys. An index partition covers the same keys.</summary>
+    private const int FilterPartitionBytes = 2048;
+
+    /// <summary>RocksDB subtracts the deviation of blocks from this to get the size of a filter partition. Index partitions only reach it
+    /// if adjacent keys share long prefixes, as the members of a sorted set can.</summary>
+    private const int MetadataBlockBytes = FilterPartitionBytes * 100 / (100 - BlockFreePercentMax);
     private const ulong SyncEveryBytes = 1024 * 1024;
     private const ulong InfoLogBytesMax = 4 * 1024 * 1024;
     private const ulong InfoLogsKept = 4;
@@ -58,11 +66,17 @@ internal static class RocksDbSettings
     /// <summary>The value of a size setting, or null for <c>auto</c>.</summary>
     public static long? Size(ProviderSettings settings, string name) => settings.Text(name) == Auto ? null : settings.Bytes(name);
 
+    /// <summary>The size of the files that compaction writes. It holds their index in memory twice, and if the rows compress well, that is
+    /// much of the file.</summary>
+    public static long FileBytes(long bufferBytes) => Math.Clamp(2 * bufferBytes, FileBytesMin, FileBytesMax);
+
     public static string Build(ProviderSettings settings) => Join(
         "create_if_missing=true",
         $"block_based_table_factory={{{Table()}}}",
         Compression(ReadCompression(settings.Text("compression"))),
         $"write_buffer_size={Size(settings, "writeBuffer") ?? BufferBytes}",
+        $"target_file_size_base={FileBytes(Size(settings, "writeBuffer") ?? BufferBytes)}",
+        "target_file_size_is_upper_bound=true",
         $"max_write_buffer_number={WriteBuffersMax}",
         $"max_background_compactions={Math.Clamp(settings.Number("compactionThreads"), 1, 64)}",
         "max_background_flushes=1",
@@ -113,8 +127,11 @@ internal static class RocksDbSettings
         $"metadata_block_size={MetadataBlockBytes}",
         "pin_top_level_index_and_filter=true",
 
+        // Otherwise the filter's top level, which is pinned, has whole keys instead of the index's short separators.
+        "decouple_partitioned_filters=false",
+
         // Delta encoding makes indexes small in the cache too, which compression does not.
-        "index_block_restart_interval=4",
+        "index_block_restart_interval=16",
         "enable_index_compression=false");
 
     private static string Join(params string[] options) => string.Join(';', options);

@@ -323,6 +323,7 @@ internal sealed class RocksDbStore : IStore
         try
         {
             _db.SetOption("write_buffer_size", bytes.ToString(CultureInfo.InvariantCulture));
+            _db.SetOption("target_file_size_base", RocksDbSettings.FileBytes(bytes).ToString(CultureInfo.InvariantCulture));
             _db.SetOption("max_bytes_for_level_base", (bytes * RocksDbSettings.NewFilesMerged).ToString(CultureInfo.InvariantCulture));
         }
         catch (RocksDbException e)
