@@ -35,6 +35,9 @@ public sealed class KeyspaceConnection : ISession
     /// <summary>Whether small keys are packed off-heap before each command, so that commands are tested on that form.</summary>
     public bool PacksKeys { get; set; } = Environment.GetEnvironmentVariable("MAREKVS_TEST_RESTING") == "1";
 
+    /// <summary>Whether keys are unloaded before each command, which then reads the store as if it had used up its working memory.</summary>
+    public bool ReadsDirectly { get; set; }
+
     /// <inheritdoc/>
     public bool InTransaction { get; set; }
 
@@ -129,6 +132,12 @@ public sealed class KeyspaceConnection : ISession
             _keyspace.Data.Packing.PackIdle(long.MaxValue);
         }
 
+        if (ReadsDirectly)
+        {
+            _keyspace.ReloadAsync().GetAwaiter().GetResult();
+        }
+
+        Ticket.Supplies.Allowance = ReadsDirectly ? 0 : long.MaxValue;
         byte[][] bytes = CommandLine.ToBytes(args);
         return await Finish(() => Execute(command, bytes));
     }

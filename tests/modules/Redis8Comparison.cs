@@ -8,17 +8,20 @@ namespace Marekvs.Modules.Tests;
 internal sealed class Redis8Comparison : IAsyncDisposable
 {
     private const int RestartEvery = 700;
+    private const int ReadDirectlyEvery = 5;
+    private const int DefaultResidentElements = 4096;
 
     private readonly RedisEvents _events;
     private readonly int _protocol;
+    private readonly bool _isPaged;
     private readonly List<string> _history = [];
     private readonly Dictionary<string, string> _otherErrors = [];
 
     /// <param name="protocol">2 or 3.</param>
     /// <param name="residentElements">From how many elements on a collection is read from the store in pages.</param>
-    internal Redis8Comparison(int protocol, int residentElements = 4096)
+    internal Redis8Comparison(int protocol, int residentElements = DefaultResidentElements)
     {
-        _protocol = protocol;
+        (_protocol, _isPaged) = (protocol, residentElements < DefaultResidentElements);
         Redis = Redis8.Start();
         Redis.Run($"HELLO {protocol}");
         _events = new RedisEvents(Redis, "EAocT");
@@ -79,6 +82,7 @@ internal sealed class Redis8Comparison : IAsyncDisposable
     {
         _history.Add(string.Join(' ', command));
         Ours.Connection.ProtocolVersion = _protocol;
+        Ours.Connection.ReadsDirectly = _isPaged && _history.Count % ReadDirectlyEvery == 0;
         Ours.Keyspace.EnabledEvents |= KeyspaceEvents.Overwritten | KeyspaceEvents.TypeChanged | KeyspaceEvents.Subkeyevent;
         Ours.Time.SetUtcNow(TimeProvider.System.GetUtcNow());
         string expected = Neutral(command, Redis.Connection.RunArguments(command)) + string.Join(", ", _events.Take());

@@ -58,7 +58,7 @@ internal sealed class ElementVerbs(EngineCall call, CallDeltas deltas, CallEffec
     public IReadOnlyList<CellDot> DotsOf(KeyEntry entry, RecordKind kind, ReadOnlySpan<byte> element)
     {
         AreValuesRead = true;
-        RecordState state = Get(entry, Suffix(kind, element), out _);
+        RecordState state = Read(entry, Suffix(kind, element));
         return state.Cell is { } cell ? cell.Dots
             : state.Payload is { } payload
                 ? [new CellDot(state.Origin, state.Stamp, DotState.Live, payload.AsMemory(0, state.Length))]
@@ -68,7 +68,7 @@ internal sealed class ElementVerbs(EngineCall call, CallDeltas deltas, CallEffec
     /// <summary>The timestamp of the newest value or increment of an element.</summary>
     public Stamp LastWriteOf(KeyEntry entry, RecordKind kind, ReadOnlySpan<byte> element)
     {
-        RecordState state = Get(entry, Suffix(kind, element), out _);
+        RecordState state = Read(entry, Suffix(kind, element));
         return Stamp.Max(state.Stamp, state.Cell?.Version ?? Stamp.Zero);
     }
 
@@ -559,6 +559,10 @@ internal sealed class ElementVerbs(EngineCall call, CallDeltas deltas, CallEffec
             }
         }
     }
+
+    /// <summary>A record that is only read. It must be found whenever <see cref="TryGet"/> finds it.</summary>
+    private RecordState Read(KeyEntry entry, ReadOnlySpan<byte> suffix) =>
+        call.Direct.IsActive && call.Direct.TryReadElement(entry, suffix, out RecordState stored) ? stored : Get(entry, suffix, out _);
 
     private RecordState Get(KeyEntry entry, ReadOnlySpan<byte> suffix, out ElementTree.Position at)
     {
