@@ -20,8 +20,8 @@ internal readonly ref struct EntryReferences
 {
     private readonly KeyspaceCall _call;
     private readonly Key _key;
-    private readonly StreamGroup[] _waitedFor = [];
-    private readonly StreamGroup[] _cleared = [];
+    private readonly GroupSequence _waitedFor;
+    private readonly GroupSequence _cleared;
 
     internal EntryReferences(KeyspaceCall call, Key key, ReferencePolicy policy)
     {
@@ -29,19 +29,23 @@ internal readonly ref struct EntryReferences
         _key = key;
         if (policy == ReferencePolicy.Acknowledged)
         {
-            _waitedFor = [.. StreamGroup.AllIn(key)];
+            _waitedFor = new GroupSequence(key);
+            foreach (StreamGroup group in _waitedFor)
+            {
+                LastRemovable = group.LastId < LastRemovable ? group.LastId : LastRemovable;
+            }
         }
         else if (policy == ReferencePolicy.Delete)
         {
-            _cleared = [.. StreamGroup.AllIn(key)];
+            _cleared = new GroupSequence(key);
         }
     }
 
     /// <summary>Whether no group matters.</summary>
-    internal bool IsEmpty => _waitedFor.Length + _cleared.Length == 0;
+    internal bool IsEmpty => _waitedFor.IsEmpty && _cleared.IsEmpty;
 
     /// <summary>Every entry beyond this id has to stay.</summary>
-    internal StreamId LastRemovable => _waitedFor.Length == 0 ? StreamId.Max : _waitedFor.Min(group => group.LastId);
+    internal StreamId LastRemovable { get; } = StreamId.Max;
 
     /// <summary>The policy that a word names, if any.</summary>
     internal static ReferencePolicy? PolicyIn(ReadOnlySpan<byte> word) =>
@@ -67,7 +71,7 @@ internal readonly ref struct EntryReferences
     /// <summary>Whether a group is not done with an id, be there an entry of it or not.</summary>
     internal bool Hold(StreamId id)
     {
-        if (_waitedFor.Length == 0)
+        if (_waitedFor.IsEmpty)
         {
             return false;
         }
@@ -87,11 +91,16 @@ internal readonly ref struct EntryReferences
     }
 
     /// <summary>An entry goes.</summary>
-    internal void Drop(StreamId id)
+    /// <param name="id">Its ID.</param>
+    /// <param name="tryAdd">Counts the bytes of each reference that is removed, and may stop the removal.</param>
+    internal void Drop(StreamId id, Predicate<int>? tryAdd = null)
     {
         foreach (StreamGroup group in _cleared)
         {
-            group.Acknowledge(_call, _key, id);
+            if (group.Acknowledge(_call, _key, id) && tryAdd?.Invoke(group.Name.Length) == false)
+            {
+                return;
+            }
         }
     }
 }

@@ -85,18 +85,14 @@ internal static class GroupDump
             visit(key, new StreamConsumer(group, walk.Element[group.Prefix.Length..], walk.Value.Payload));
         }
 
-        for (ElementCursor walk = key.Scan(StreamRecords.PendingByConsumer.Kind, group.Prefix); walk.MoveNext() && group.IsPending(walk);)
+        group.VisitOwners(key, (key, owner) =>
         {
-            var owner = StreamConsumer.New(group, StreamRecords.ConsumerInIndex(group.Prefix, walk.Element));
             if (StreamConsumer.Find(key, group, owner.Name) is null && owner.Pending(key, StreamId.Zero, StreamId.Max, atMost: 1).Count > 0)
             {
                 visit(key, owner);
                 count++;
             }
-
-            walk = key.Scan(StreamRecords.PendingByConsumer.Kind, StreamRecords.After(StreamRecords.IndexPrefix(group.Prefix, owner.Name)));
-        }
-
+        });
         return count;
     }
 

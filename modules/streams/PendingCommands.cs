@@ -75,12 +75,14 @@ internal static class PendingCommands
             StreamRecords.Pending, StreamRecords.PendingName(group.Prefix, StreamId.Max, uint.MaxValue), reverse: true);
         EntryFields.Answer(writer, last.MoveNext() ? StreamRecords.PendingId(last.Element) : StreamId.Zero);
         List<(byte[] Name, long Count)> consumers = [];
-        foreach (StreamConsumer consumer in group.Consumers(stream.Key))
+        group.VisitOwners(stream.Key, (key, owner) =>
         {
-            consumers.Add((consumer.Name, consumer.PendingCount(stream.Key)));
-        }
-
-        consumers.RemoveAll(static consumer => consumer.Count == 0);
+            if (owner.PendingCount(key) is > 0 and long pending && StreamConsumer.Find(key, group, owner.Name) is not null)
+            {
+                consumers.Add((owner.Name, pending));
+            }
+        });
+        consumers.Sort(static (left, right) => left.Name.AsSpan().SequenceCompareTo(right.Name));
         writer.Array(consumers.Count);
         foreach ((byte[] name, long pending) in consumers)
         {

@@ -43,9 +43,10 @@ internal readonly ref struct Receipts(Key key, IdempotencyDefaults defaults)
     {
         ProducerWindow before = Window;
         ProducerWindow after = before with { Seconds = seconds ?? before.Seconds, IdsMax = idsMax ?? before.IdsMax };
-        if (after != before)
+        var meter = new WriteMeter(_key.Call);
+        for (ElementCursor? walk = after == before ? null : _key.Scan(StreamRecords.Receipt); walk?.MoveNext() == true && meter.TryAdd(walk.Element.Length);)
         {
-            StreamRecords.RemoveWith(_key, StreamRecords.Receipt, prefix: default);
+            _key.RemoveAt(StreamRecords.Receipt, walk);
         }
 
         (after with { Generation = _key.Dot.Stamp.Value }).Save(_key);

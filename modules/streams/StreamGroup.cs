@@ -46,35 +46,6 @@ internal sealed class StreamGroup
         before?.RemoveAll(key, StreamRecords.Cursor);
     }
 
-    /// <summary>The names of all groups of a stream, in order.</summary>
-    internal static List<byte[]> NamesIn(Key key)
-    {
-        List<byte[]> names = [];
-        ElementCursor walk = key.Scan(StreamRecords.Group);
-        while (walk.MoveNext())
-        {
-            names.Add(walk.Element.ToArray());
-        }
-
-        return names;
-    }
-
-    /// <summary>All groups of a stream, in the order of their names.</summary>
-    internal static List<StreamGroup> AllIn(Key key)
-    {
-        List<StreamGroup> groups = [];
-        foreach (byte[] name in NamesIn(key))
-        {
-            // None is found while its record is on disk only; the call runs again then.
-            if (Find(key, name) is { } group)
-            {
-                groups.Add(group);
-            }
-        }
-
-        return groups;
-    }
-
     /// <summary>Whether an entry was acknowledged since the group was made. Who hears of that may not have heard yet that
     /// it was given.</summary>
     internal bool IsAcknowledged(Key key, uint origin, StreamId id)
@@ -128,8 +99,14 @@ internal sealed class StreamGroup
     /// <summary>Lets no group of a stream have read more than was ever added, once that is set to less.</summary>
     internal static void LowerCounts(Key key, long added)
     {
-        foreach (StreamGroup group in AllIn(key))
+        var meter = new WriteMeter(key.Call);
+        foreach (StreamGroup group in new GroupSequence(key))
         {
+            if (group.EntriesRead > added && !meter.TryAdd(group.Name.Length))
+            {
+                return;
+            }
+
             if (group.EntriesRead > added && !group.Progress.TrySetRead(key, added))
             {
                 Set(key, group.Name, group.LastId, added);
@@ -161,6 +138,17 @@ internal sealed class StreamGroup
         }
 
         return consumers;
+    }
+
+    /// <summary>Visits each name that entries are pending under, whether or not it is still a consumer's.</summary>
+    internal void VisitOwners(Key key, Action<Key, StreamConsumer> visit)
+    {
+        for (ElementCursor walk = key.Scan(StreamRecords.PendingByConsumer.Kind, Prefix); walk.MoveNext() && IsPending(walk);)
+        {
+            var owner = StreamConsumer.New(this, StreamRecords.ConsumerInIndex(Prefix, walk.Element));
+            visit(key, owner);
+            walk = key.Scan(StreamRecords.PendingByConsumer.Kind, StreamRecords.After(StreamRecords.IndexPrefix(Prefix, owner.Name)));
+        }
     }
 
     /// <summary>Walks what is pending in the order of ids.</summary>

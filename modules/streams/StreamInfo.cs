@@ -42,7 +42,7 @@ internal static class StreamInfo
             return Reply.Written;
         }
 
-        Write(writer, "groups", StreamGroup.NamesIn(stream.Key).Count);
+        Write(writer, "groups", stream.Key.CountOf(StreamRecords.Group));
         writer.Bulk("first-entry");
         WriteFirst(writer, EntryWalk.Forward(stream.Key, StreamId.Zero, StreamId.Max));
         writer.Bulk("last-entry");
@@ -58,7 +58,7 @@ internal static class StreamInfo
         }
 
         RespWriter writer = call.Writer;
-        List<StreamGroup> groups = StreamGroup.AllIn(stream.Key);
+        List<StreamGroup> groups = [.. new GroupSequence(stream.Key)];
         writer.Array(groups.Count);
         var lag = StreamLag.Of(stream);
         foreach (StreamGroup group in groups)
@@ -154,7 +154,7 @@ internal static class StreamInfo
 
     private static void WriteGroupsInFull(RespWriter writer, StreamKey stream, long count)
     {
-        List<StreamGroup> groups = StreamGroup.AllIn(stream.Key);
+        List<StreamGroup> groups = [.. new GroupSequence(stream.Key)];
         writer.Array(groups.Count);
         var lag = StreamLag.Of(stream);
         foreach (StreamGroup group in groups)

@@ -207,9 +207,14 @@ internal readonly ref struct StreamKey
             going.Add((_call.Keyspace.Origin.Value, newest));
         }
 
+        Predicate<int>? tryAdd = mayRunInSlices ? bytes => meter.TryAdd(bytes) : null;
         foreach ((_, StreamId id) in going)
         {
-            references.Drop(id);
+            references.Drop(id, tryAdd);
+            if (meter.IsDeferred)
+            {
+                return 0;
+            }
         }
 
         return removed + RemoveAll(going);

@@ -40,6 +40,35 @@ public sealed class SmallBudgetTests
         }
     }
 
+    /// <summary>The last group, which is not held in memory, decides what may be removed.</summary>
+    [TestMethod]
+    public async Task StreamCommands_OnManyGroups_MatchThoseInMemory()
+    {
+        await using KeyspaceRunner small = ModuleSet.Open(Small);
+        await using KeyspaceRunner large = ModuleSet.Open();
+        string[] setup =
+        [
+            .. Enumerable.Range(1, 6).Select(static i => $"XADD s {i}-1 f v"),
+            .. Enumerable.Range(0, 600).SelectMany(static i => (string[])
+                [$"XGROUP CREATE s g{i} 3-1", $"XREADGROUP GROUP g{i} c STREAMS s >", $"XIDMPRECORD s p{i} id 6-1"]),
+            "XGROUP CREATE s last 1-1",
+        ];
+        string[] commands =
+        [
+            "XTRIM s MAXLEN 0 ACKED", "XREADGROUP GROUP last b COUNT 1 STREAMS s >", "XREADGROUP GROUP last aa STREAMS s >", "XPENDING s last",
+            "XACKDEL s last ACKED IDS 2 3-1 4-1", "XDELEX s ACKED IDS 1 2-1", "XDELEX s DELREF IDS 1 5-1", "XTRIM s MAXLEN 1 DELREF",
+            "XSETID s 9-1 ENTRIESADDED 1", "XCFGSET s IDMP-MAXSIZE 2", "XINFO STREAM s", "XINFO GROUPS s",
+        ];
+        foreach (string command in setup.Concat(commands))
+        {
+            small.Connection.ReadsDirectly = commands.Contains(command);
+            string expected = large.Run(command);
+            Assert.DoesNotStartWith("-", expected, command);
+            Assert.AreEqual(expected, small.Run(command), command);
+            CollectionAssert.AreEqual(large.TakeEvents().ToArray(), small.TakeEvents().ToArray(), command);
+        }
+    }
+
     /// <summary>The keys are combined in groups, over several passes. The scores would show any change in the order of additions.</summary>
     [TestMethod]
     public async Task SetOperations_OnManyKeys_MatchThoseInMemory()
