@@ -70,6 +70,16 @@ public sealed class RdbModuleWriter
         _writer.WriteString(key, length, source);
     }
 
+    /// <summary>Writes a string that may exceed memory, and whose length is not known.</summary>
+    /// <param name="key">Is passed to the producer.</param>
+    /// <param name="produce">Gives the parts to a sink, in order. If there are several it runs twice, and must give the same ones.</param>
+    public void WriteString(Key key, Action<Key, Action<ReadOnlySpan<byte>>> produce)
+    {
+        ArgumentNullException.ThrowIfNull(produce);
+        Begin(RdbField.String);
+        _writer.WriteParts(key, keepsSingle: true, produce);
+    }
+
     internal void End() => Begin(RdbField.End);
 
     private void Begin(RdbField field) => _writer.WriteLength((ulong)field);

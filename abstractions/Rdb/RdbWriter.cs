@@ -162,16 +162,40 @@ public sealed class RdbWriter
     }
 
     /// <summary>See <see cref="RdbModuleWriter.WriteString(Key, long, RdbPartSource)"/>.</summary>
-    internal void WriteString(Key key, long length, RdbPartSource source)
+    internal void WriteString(Key key, long length, RdbPartSource source) => WriteParts(key, keepsSingle: false, (key, sink) =>
     {
         byte[] part = new byte[Math.Min(length, PartBytes / 2)];
-        byte[] buffer = new byte[2 * Math.Max(part.Length, UnpackedMax)];
-        long packedLength = 0;
         for (long offset = 0; offset < length; offset += part.Length)
         {
-            packedLength += Lzf.PackPart(Read(key, offset), buffer).Length;
+            Span<byte> bytes = part.AsSpan(0, (int)Math.Min(part.Length, length - offset));
+            bytes.Clear();
+            source(key, offset, bytes);
+            sink(bytes);
+        }
+    });
+
+    /// <summary>Writes a string from parts, which are produced twice because the lengths come first.</summary>
+    /// <param name="key">Is passed to the producer.</param>
+    /// <param name="keepsSingle">Whether a single part is written as an ordinary string, without a second pass.</param>
+    /// <param name="produce">Gives the parts to a sink.</param>
+    internal void WriteParts(Key key, bool keepsSingle, Action<Key, Action<ReadOnlySpan<byte>>> produce)
+    {
+        byte[] buffer = [];
+        byte[]? first = null;
+        (long length, long packedLength) = (0, 0);
+        produce(key, part =>
+        {
+            packedLength += first is null ? 0 : pack(part).Length;
+            length += part.Length;
+            first ??= part.ToArray();
+        });
+        if (first is null || (keepsSingle && first.Length == length))
+        {
+            WriteString(first);
+            return;
         }
 
+        packedLength += pack(first).Length;
         bool isPacked = length > UnpackedMax && packedLength < length;
         if (isPacked)
         {
@@ -180,17 +204,12 @@ public sealed class RdbWriter
         }
 
         WriteLength((ulong)length);
-        for (long offset = 0; offset < length; offset += part.Length)
-        {
-            WriteBytes(isPacked ? Lzf.PackPart(Read(key, offset), buffer) : Read(key, offset));
-        }
+        produce(key, part => WriteBytes(isPacked ? pack(part) : part));
 
-        ReadOnlySpan<byte> Read(Key from, long offset)
+        ReadOnlySpan<byte> pack(ReadOnlySpan<byte> part)
         {
-            Span<byte> bytes = part.AsSpan(0, (int)Math.Min(part.Length, length - offset));
-            bytes.Clear();
-            source(from, offset, bytes);
-            return bytes;
+            int room = checked(2 * Math.Max(part.Length, UnpackedMax));
+            return Lzf.PackPart(part, (buffer = buffer.Length < room ? new byte[room] : buffer).AsSpan(0, room));
         }
     }
 

@@ -39,12 +39,11 @@ internal sealed class JsonDocuments : DocumentForm
             {
                 // One buffer for all matches, so that its limit applies to their sum.
                 var text = new JsonText();
-                foreach (JsonNode node in path.Select(key, root))
+                path.Select(key, root).ForEach(key, (key, node) =>
                 {
                     int start = text.Written.Length;
                     texts.Add(text.Write(key, node).Written[start..].ToArray());
-                }
-
+                });
                 return texts;
             }
             catch (JsonCommandException e)

@@ -31,8 +31,8 @@ internal static class JsonKey
         call.TryOpen(call.Args[argument], Type, out Key key) ? key : throw new JsonCommandException("WRONGTYPE Existing key has wrong Redis type");
 
     /// <remarks>The root is missing only while it has to be loaded.</remarks>
-    private static void Save(Key key, RdbModuleWriter writer) =>
-        writer.WriteString(JsonNode.RootOf(key) is { } root ? new JsonText { BytesMax = int.MaxValue }.Write(key, root).Written : default);
+    private static void Save(Key key, RdbModuleWriter writer) => writer.WriteString(key, static (key, sink) =>
+        sink(JsonNode.RootOf(key) is { } root ? new JsonText { BytesMax = int.MaxValue, Sink = sink }.Write(key, root).Written : default));
 
     private static void Load(ref RdbModuleReader reader, Key key)
     {

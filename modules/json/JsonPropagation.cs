@@ -60,7 +60,8 @@ internal sealed class JsonPropagation(ReplicaCommands commands)
     private static bool EndsWith(Key key, JsonNode node, List<JsonNode> last)
     {
         int following = 0;
-        for (ChildCursor members = node.Children(key); members.Next(key) is { } member;)
+        using ChildCursor members = node.Children(key);
+        while (members.Next(key) is { } member)
         {
             following += member.Place.SequenceCompareTo(last[0].Place) >= 0 ? 1 : 0;
         }

@@ -45,7 +45,8 @@ internal static class JsonQueries
     public static Reply ObjectKeys(in CommandCall call) => Query(call, JsonType.Object, namesTypes: false, static (key, node, writer) =>
     {
         (int mark, long count) = (writer.Length, 0);
-        for (ChildCursor members = node.Children(key); members.Next(key) is { } member; count++)
+        using ChildCursor members = node.Children(key);
+        for (; members.Next(key) is { } member; count++)
         {
             writer.Bulk(member.Name.Span);
         }
@@ -77,34 +78,34 @@ internal static class JsonQueries
     public static Reply Answer(
         in CommandCall call, Key key, JsonNode root, JsonPath path, JsonType? type, MatchAnswer answer, bool mayLack = false, bool namesTypes = true)
     {
-        List<JsonNode> matches = path.Select(key, root);
+        MatchList matches = path.Select(key, root);
         if (!path.IsLegacy)
         {
             call.Writer.Array(matches.Count);
         }
-        else if (matches.Count == 0)
+        else if (matches.First is null)
         {
             call.Writer.Write(mayLack ? Reply.Nil : throw NoPath(path));
         }
-        else if (type is { } expected && matches[0].Type != expected)
+        else if (type is { } expected && matches.First.Type != expected)
         {
             throw namesTypes
-                ? new JsonCommandException($"WRONGTYPE wrong type of path value - expected {NameOf(expected)} but found {TypeName(key, matches[0])}")
+                ? new JsonCommandException($"WRONGTYPE wrong type of path value - expected {NameOf(expected)} but found {TypeName(key, matches.First)}")
                 : NoPath(path, expected);
         }
 
-        foreach (JsonNode node in path.IsLegacy ? matches.Take(1) : matches)
+        RespWriter writer = call.Writer;
+        (path.IsLegacy ? new MatchList(matches.First) : matches).ForEach(key, (key, node) =>
         {
             if (type is null || node.Type == type)
             {
-                answer(key, node, call.Writer);
+                answer(key, node, writer);
             }
             else
             {
-                call.Writer.Nil();
+                writer.Nil();
             }
-        }
-
+        });
         return Reply.Written;
     }
 

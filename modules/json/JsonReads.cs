@@ -38,14 +38,14 @@ internal static class JsonReads
         for (int i = 1; i < call.Args.Count - 1; i++)
         {
             Key key = call.Open(call.Args[i]);
-            List<JsonNode>? matches = key.Type == JsonKey.Type && JsonNode.RootOf(key) is { } root ? path.Select(key, root) : null;
+            MatchList? matches = key.Type == JsonKey.Type && JsonNode.RootOf(key) is { } root ? path.Select(key, root) : null;
             if (matches is null || (path.IsLegacy && matches.Count == 0))
             {
                 call.Writer.Nil();
             }
             else
             {
-                call.Writer.Bulk((path.IsLegacy ? new JsonText().Write(key, matches[0]) : new JsonText().WriteArray(key, matches)).Written);
+                call.Writer.Bulk((path.IsLegacy ? new JsonText().Write(key, matches.First!) : matches.WriteTo(key, new JsonText())).Written);
             }
         }
 
@@ -129,12 +129,9 @@ internal static class JsonReads
         writer.Array(paths.Count);
         foreach (JsonPath path in paths)
         {
-            List<JsonNode> matches = path.Select(key, root);
+            MatchList matches = path.Select(key, root);
             writer.Array(matches.Count);
-            foreach (JsonNode node in matches)
-            {
-                ReplyFormats.Write(key, node, format, writer);
-            }
+            matches.ForEach(key, (key, node) => ReplyFormats.Write(key, node, format, writer));
         }
 
         return Reply.Written;
@@ -145,8 +142,8 @@ internal static class JsonReads
 
     private static void WriteMatches(Key key, JsonNode root, JsonPath path, bool isLegacy, JsonText text)
     {
-        List<JsonNode> matches = path.Select(key, root);
-        _ = isLegacy ? text.Write(key, matches.FirstOrDefault() ?? throw NoPath(path)) : text.WriteArray(key, matches);
+        MatchList matches = path.Select(key, root);
+        _ = isLegacy ? text.Write(key, matches.First ?? throw NoPath(path)) : matches.WriteTo(key, text);
     }
 
     public static void WriteResp(Key key, JsonNode node, RespWriter writer)
@@ -166,21 +163,27 @@ internal static class JsonReads
                 writer.Bulk(node.Text);
                 break;
             default:
-                (int mark, long count) = (writer.Length, 1);
-                writer.Simple(node.Type == JsonType.Array ? "["u8 : "{"u8);
-                for (ChildCursor children = node.Children(key); children.Next(key) is { } child; count++)
-                {
-                    if (node.Type == JsonType.Object)
-                    {
-                        writer.Bulk(child.Name.Span);
-                        count++;
-                    }
-
-                    WriteResp(key, child, writer);
-                }
-
-                writer.ArraySince(mark, count);
+                WriteChildren(key, node, writer);
                 break;
         }
+    }
+
+    private static void WriteChildren(Key key, JsonNode node, RespWriter writer)
+    {
+        (int mark, long count) = (writer.Length, 1);
+        writer.Simple(node.Type == JsonType.Array ? "["u8 : "{"u8);
+        using ChildCursor children = node.Children(key);
+        for (; children.Next(key) is { } child; count++)
+        {
+            if (node.Type == JsonType.Object)
+            {
+                writer.Bulk(child.Name.Span);
+                count++;
+            }
+
+            WriteResp(key, child, writer);
+        }
+
+        writer.ArraySince(mark, count);
     }
 }

@@ -118,38 +118,66 @@ internal static class JsonUpdates
     private static Reply ForEach(in CommandCall call, JsonPath path, JsonType type, string eventName, Update update)
     {
         JsonNode root = JsonKey.Open(call, 1, out Key key) ?? throw NoKey();
-        List<JsonNode> matches = WriteTargets.Distinct(path.Select(key, root));
-        if (path.IsLegacy && !matches.Exists(node => node.Type == type))
+        var matches = WriteTargets.Distinct(key, path, root);
+        bool isNested = type == JsonType.Array && matches.IsNested;
+        var editor = new JsonEditor(call.Keyspace, maySlice: !isNested);
+        RespWriter writer = call.Writer;
+        (int mark, long count) = (writer.Length, 0);
+        void answer(Key key, JsonNode node, Update run)
         {
-            throw NoPath(path, type);
+            if (path.IsLegacy && node.Type == type)
+            {
+                writer.RollBackTo(mark);
+            }
+
+            if (!path.IsLegacy || node.Type == type)
+            {
+                writer.Write(node.Type == type ? run(editor, key, node) : Reply.Nil);
+                count++;
+            }
         }
 
-        // Inner values first: an update of an outer array may remove them. Each update then has to see the earlier ones.
-        bool isNested = type == JsonType.Array && WriteTargets.Outermost(matches).Count < matches.Count;
-        var editor = new JsonEditor(call.Keyspace, maySlice: !isNested);
-        byte[][] replies = new byte[matches.Count][];
-        int mark = call.Writer.Length;
-        foreach (int i in Enumerable.Range(0, matches.Count).OrderByDescending(i => matches[i].Depth))
+        if (isNested)
         {
-            call.Writer.Write(matches[i].Type == type ? update(editor, key, isNested ? matches[i].Refreshed() : matches[i]) : Reply.Nil);
-            replies[i] = call.Writer.Written[mark..].ToArray();
-            call.Writer.RollBackTo(mark);
+            List<JsonNode> nodes = matches.ToList(key);
+            Update replay = UpdateInnerFirst(editor, key, nodes.Where(node => node.Type == type), update, writer);
+            foreach (JsonNode node in nodes)
+            {
+                answer(key, node, replay);
+            }
+        }
+        else
+        {
+            matches.ForEach(key, editor, (key, node) => answer(key, node, update));
         }
 
         JsonWrites.Notify(call, editor.HasWritten, eventName, key);
-        if (path.IsLegacy)
+        if (!path.IsLegacy)
         {
-            call.Writer.Raw(replies[matches.FindLastIndex(node => node.Type == type)]);
+            writer.ArraySince(mark, count);
+        }
+
+        return path.IsLegacy && count == 0 ? throw NoPath(path, type) : Reply.Written;
+    }
+
+    /// <summary>An update of an outer array may remove the inner ones, and has to see what has become of them.</summary>
+    /// <returns>What writes the reply that a node got.</returns>
+    private static Update UpdateInnerFirst(JsonEditor editor, Key key, IEnumerable<JsonNode> arrays, Update update, RespWriter writer)
+    {
+        Dictionary<JsonNode, byte[]> replies = [];
+        int mark = writer.Length;
+        foreach (JsonNode node in arrays.OrderByDescending(static node => node.Depth))
+        {
+            writer.Write(update(editor, key, node.Refreshed()));
+            replies[node] = writer.Written[mark..].ToArray();
+            writer.RollBackTo(mark);
+        }
+
+        return (_, _, node) =>
+        {
+            writer.Raw(replies[node]);
             return Reply.Written;
-        }
-
-        call.Writer.Array(replies.Length);
-        foreach (byte[] reply in replies)
-        {
-            call.Writer.Raw(reply);
-        }
-
-        return Reply.Written;
+        };
     }
 
     private static Reply Calculate(in CommandCall call, string eventName, Func<JsonNumber, JsonNumber, JsonNumber> operation, bool isIncrement = false)
@@ -158,15 +186,36 @@ internal static class JsonUpdates
         var operand = JsonNode.Literal(JsonParser.Parse(call.Args[3]));
         JsonNode root = JsonKey.Open(call, 1, out Key key) ?? throw NoKey();
         var editor = new JsonEditor(call.Keyspace);
-        List<JsonNode> results = [];
-        foreach (JsonNode node in WriteTargets.Distinct(path.Select(key, root)))
+        RespWriter writer = call.Writer;
+        (int mark, long count) = (writer.Length, 0);
+        JsonNode? last = null;
+        var text = new JsonText();
+        text.Begin(JsonType.Array);
+        WriteTargets.Distinct(key, path, root).ForEach(key, editor, (key, node) =>
         {
-            if (!node.IsNumber)
+            JsonNode result = node.IsNumber ? last = JsonNode.Literal(apply(key, node).Pack()) : JsonNode.Literal(new[] { (byte)JsonType.Null });
+            count++;
+            if (writer.IsResp3)
             {
-                results.Add(JsonNode.Literal(new[] { (byte)JsonType.Null }));
-                continue;
+                JsonReads.WriteResp(key, result, writer);
             }
+            else if (!path.IsLegacy)
+            {
+                text.Element().Write(key, result);
+            }
+        });
+        JsonWrites.Notify(call, editor.HasWritten, eventName, key);
+        if (writer.IsResp3)
+        {
+            writer.ArraySince(mark, count);
+            return Reply.Written;
+        }
 
+        text.End(JsonType.Array);
+        return Reply.Bulk((path.IsLegacy ? new JsonText().Write(key, last ?? throw NoPath(path, " or does not contains a number")) : text).Written);
+
+        JsonNumber apply(Key key, JsonNode node)
+        {
             JsonNumber amount = operand.IsNumber ? operand.Number(key) : throw new JsonCommandException("ERR bad input number");
             JsonNumber number = node.Number(key);
 
@@ -181,30 +230,11 @@ internal static class JsonUpdates
 
             if (isIncrement)
             {
-                result = editor.Increment(key, node, amount);
-            }
-            else
-            {
-                editor.Replace(key, node, result.Pack());
+                return editor.Increment(key, node, amount);
             }
 
-            results.Add(JsonNode.Literal(result.Pack()));
+            editor.Replace(key, node, result.Pack());
+            return result;
         }
-
-        JsonWrites.Notify(call, editor.HasWritten, eventName, key);
-        if (!call.Writer.IsResp3)
-        {
-            return Reply.Bulk(path.IsLegacy
-                ? new JsonText().Write(key, results.FindLast(static node => node.IsNumber) ?? throw NoPath(path, " or does not contains a number")).Written
-                : new JsonText().WriteArray(key, results).Written);
-        }
-
-        call.Writer.Array(results.Count);
-        foreach (JsonNode result in results)
-        {
-            JsonReads.WriteResp(key, result, call.Writer);
-        }
-
-        return Reply.Written;
     }
 }

@@ -95,14 +95,19 @@ internal static class JsonWrites
         JsonPath path = PathAt(call, 2);
         ReadOnlyMemory<byte> patch = JsonParser.Parse(call.Args[3]);
         JsonNode? root = JsonKey.Open(call, 1, out Key key);
-        List<JsonNode> matches = root is null ? [] : WriteTargets.Distinct(path.Select(key, root));
-
-        // Inner values first. The patch of an outer one then has to see what has become of them.
-        bool isNested = WriteTargets.Outermost(matches).Count < matches.Count;
-        var editor = new JsonEditor(call.Keyspace, maySlice: !isNested);
-        foreach (JsonNode node in matches.OrderByDescending(static node => node.Depth))
+        var matches = WriteTargets.Distinct(key, path, root);
+        var editor = new JsonEditor(call.Keyspace, maySlice: !matches.IsNested);
+        if (matches.IsNested)
         {
-            MergePatch.Apply(editor, key, isNested ? node.Refreshed() : node, patch);
+            // Inner values first. The patch of an outer one then has to see what has become of them.
+            foreach (JsonNode node in matches.ToList(key).OrderByDescending(static node => node.Depth))
+            {
+                MergePatch.Apply(editor, key, node.Refreshed(), patch);
+            }
+        }
+        else
+        {
+            matches.ForEach(key, editor, (key, node) => MergePatch.Apply(editor, key, node, patch));
         }
 
         bool isNull = Packed.TypeOf(patch.Span) == JsonType.Null;
@@ -116,12 +121,9 @@ internal static class JsonWrites
         AtMost(call, 3);
         JsonPath path = PathAt(call, 2);
         var editor = new JsonEditor(call.Keyspace);
-        List<JsonNode> matches = JsonKey.Open(call, 1, out Key key) is { } root ? WriteTargets.Outermost(path.Select(key, root)) : [];
-        foreach (JsonNode node in matches)
-        {
-            editor.Remove(key, node);
-        }
-
+        JsonNode? root = JsonKey.Open(call, 1, out Key key);
+        var matches = WriteTargets.Outermost(key, path, root);
+        matches.ForEach(key, editor, editor.Remove);
         Notify(call, editor.HasWritten, "json.del", key);
         return Reply.Integer(matches.Count);
     }
@@ -133,7 +135,7 @@ internal static class JsonWrites
         JsonNode root = JsonKey.Open(call, 1, out Key key) ?? throw NoKey();
         var editor = new JsonEditor(call.Keyspace);
         long cleared = 0;
-        foreach (JsonNode node in WriteTargets.Outermost(path.Select(key, root)))
+        WriteTargets.Outermost(key, path, root).ForEach(key, editor, (key, node) =>
         {
             if (node.IsNumber && node.Number(key).Float != 0)
             {
@@ -145,8 +147,7 @@ internal static class JsonWrites
                 editor.Clear(key, node);
                 cleared++;
             }
-        }
-
+        });
         Notify(call, editor.HasWritten, "json.clear", key);
         return Reply.Integer(cleared);
     }
@@ -168,10 +169,10 @@ internal static class JsonWrites
 
         // A document that is replaced in any case need not be read.
         JsonNode? root = path.IsRoot && mayAdd && mayReplace ? null : JsonNode.RootOf(key);
-        List<JsonNode> matches = root is null ? [] : WriteTargets.Outermost(path.Select(key, root));
-        foreach (JsonNode node in mayReplace ? matches : [])
+        var matches = WriteTargets.Outermost(key, path, root);
+        if (mayReplace)
         {
-            editor.Replace(key, node, value);
+            matches.ForEach(key, editor, (key, node) => editor.Replace(key, node, value));
         }
 
         bool isSet = matches.Count > 0 ? mayReplace : mayAdd && Add(editor, key, root, path, value);
@@ -194,7 +195,7 @@ internal static class JsonWrites
             throw new JsonCommandException(path.IsStatic ? "ERR array index out of range" : "ERR wrong static path");
         }
 
-        if ((path with { Segments = path.Segments[..^1] }).Select(key, root) is not [{ Type: JsonType.Object } parent])
+        if ((path with { Segments = path.Segments[..^1] }).Select(key, root).Only is not { Type: JsonType.Object } parent)
         {
             return false;
         }

@@ -85,7 +85,8 @@ internal static class ReplyFormats
     private static void WriteContainer(Key key, JsonNode node, RespWriter writer)
     {
         (int mark, long count) = (writer.Length, 0);
-        for (ChildCursor children = node.Children(key); children.Next(key) is { } child; count++)
+        using ChildCursor children = node.Children(key);
+        for (; children.Next(key) is { } child; count++)
         {
             if (node.Type == JsonType.Object)
             {

@@ -19,6 +19,8 @@ internal sealed class JsonEditor(KeyspaceCall? keyspace, bool maySlice = true)
     private readonly RecordWriter _payload = new(capacity: 0) { Room = HeapRoom.OfProcess };
     private WriteMeter _meter = keyspace is null ? default : new WriteMeter(keyspace);
 
+    public bool MaySlice => maySlice;
+
     public bool HasWritten { get; private set; }
 
     /// <summary>Creates or replaces the document. The key keeps its time to live.</summary>

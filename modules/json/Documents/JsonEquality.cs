@@ -28,7 +28,8 @@ internal sealed class JsonEquality(bool isStrict, Action<JsonNode>? onVisit = nu
         }
 
         ChildCursor? elements = left.Type == JsonType.Array ? left.Children(key) : null;
-        for (ChildCursor children = right.Children(key); children.Next(key) is { } child;)
+        using ChildCursor children = right.Children(key);
+        while (children.Next(key) is { } child)
         {
             if ((elements is null ? JsonObject.Find(key, left, child.Name) : elements.Next(key)) is not { } other || !AreEqual(key, other, child))
             {

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Security.Cryptography;
 using Marekvs.Abstractions.Records;
 using Marekvs.Modules.Json.Values;
 
@@ -7,7 +8,11 @@ namespace Marekvs.Modules.Json.Documents;
 /// <summary>One value of a document, valid for one command. It holds at most one record, and reads its children on demand.</summary>
 internal sealed class JsonNode
 {
+    /// <summary>The memory of a node besides its record.</summary>
+    private const int NodeBytes = 256;
+
     private byte[]? _prefix;
+    private Guid? _prefixHash;
     private bool? _hasParts;
     private bool? _hasDeepParts;
     private bool? _hasIncrements;
@@ -50,6 +55,9 @@ internal sealed class JsonNode
 
     public byte[] Prefix => _prefix ??= JsonRecords.Prefix(Slot, Head.IsEmpty ? [] : Head.Span.Slice(1, Head.Span[0]));
 
+    /// <summary>Identifies it within its document.</summary>
+    public Guid PrefixHash => _prefixHash ??= new Guid(SHA256.HashData(Prefix).AsSpan(0, 16));
+
     /// <summary>Its record's payload before the value; empty if it is packed in its parent.</summary>
     private ReadOnlyMemory<byte> Head { get; init; }
 
@@ -74,6 +82,29 @@ internal sealed class JsonNode
     /// <summary>The same value without what it has cached about the records below it, for reading after a write.</summary>
     public JsonNode Refreshed() => new(Parent?.Refreshed(), Name, Ordinal, Value) { Head = Head };
 
+    /// <summary>The memory that it and its ancestors take, except those that it shares with another node.</summary>
+    public long BytesBeyond(JsonNode? other)
+    {
+        long bytes = sizeof(long);
+        (int depth, int otherDepth) = (Depth, other?.Depth ?? -1);
+        for (JsonNode? node = this; node is not null; node = node.Parent, depth--)
+        {
+            for (; otherDepth > depth; otherDepth--)
+            {
+                other = other!.Parent;
+            }
+
+            if (node == other)
+            {
+                break;
+            }
+
+            bytes += NodeBytes + (node is { Head.IsEmpty: true, Parent: not null } ? 0 : (long)node.Name.Length + node.Value.Length);
+        }
+
+        return bytes;
+    }
+
     /// <summary>Whether there are records of values below it.</summary>
     public bool HasParts(Key key) => _hasParts ??= Parent?.HasDeepParts(key) != false && HasRecords(key, JsonRecords.Part);
 
@@ -85,7 +116,7 @@ internal sealed class JsonNode
         !Packed.IsContainer(Value.Span) ? new PackedCursor(parent: null)
         : !HasParts(key) ? new PackedCursor(this)
         : Type == JsonType.Array ? new JsonArray(key, this).From(key, 0)
-        : JsonObject.Members(key, this);
+        : new MemberCursor(this);
 
     /// <summary>The number of members or elements of a container.</summary>
     public long Count(Key key) => Type == JsonType.Array ? new JsonArray(key, this).Count : JsonObject.Count(key, this);
@@ -131,8 +162,13 @@ internal sealed class JsonNode
 }
 
 /// <summary>Iterates over the children of a container. Do not write to the key meanwhile.</summary>
-internal abstract class ChildCursor
+internal abstract class ChildCursor : IDisposable
 {
     /// <returns>Null at the end.</returns>
     public abstract JsonNode? Next(Key key);
+
+    /// <summary>Needed only for the members of an object.</summary>
+    public virtual void Dispose()
+    {
+    }
 }

@@ -1,4 +1,3 @@
-using Marekvs.Abstractions;
 using Marekvs.Abstractions.Records;
 using Marekvs.Modules.Json.Values;
 
@@ -7,9 +6,6 @@ namespace Marekvs.Modules.Json.Documents;
 /// <summary>Reads an object: its packed members, and the records that add to them or override them.</summary>
 internal static class JsonObject
 {
-    /// <summary>While members are sorted, longer values are not held, and are read again.</summary>
-    private const int HeldBytesMax = 128;
-
     /// <summary>A packed member, without its override.</summary>
     public static JsonNode? FindPacked(JsonNode parent, ReadOnlySpan<byte> name) =>
         Packed.FindMember(parent.Value.Span, name, out Range nameAt, out Range valueAt) is >= 0 and int ordinal
@@ -37,51 +33,5 @@ internal static class JsonObject
         }
 
         return count;
-    }
-
-    /// <summary>The members in insertion order. Records lie in the order of names, so all names are held and sorted.</summary>
-    public static ChildCursor Members(Key key, JsonNode parent)
-    {
-        var packed = new Dictionary<byte[], JsonNode>(BytesComparer.Instance);
-        for (var children = new PackedChildren(parent.Value); children.MoveNext();)
-        {
-            packed[children.Name.ToArray()] = JsonNode.OfPacked(parent, children);
-        }
-
-        List<Member> members = [];
-        byte[] start = [.. parent.Prefix, JsonRecords.Children];
-        for (ElementCursor cursor = key.Scan(JsonRecords.Part, start); cursor.MoveWithin(start);)
-        {
-            byte[] name = cursor.Element[start.Length..].ToArray();
-            ReadOnlySpan<byte> payload = cursor.Value.Payload;
-            packed.Remove(name, out JsonNode? overridden);
-            JsonNode? held = payload.Length <= HeldBytesMax ? JsonNode.OfRecord(parent, name, overridden?.Ordinal ?? -1, payload) : null;
-            if (!JsonRecords.ValueIn(payload).IsEmpty)
-            {
-                members.Add(new Member(JsonRecords.PositionIn(payload).ToArray(), name, held));
-            }
-        }
-
-        members.AddRange(packed.Select(static member => new Member(member.Value.Place.ToArray(), member.Key, member.Value)));
-        members.Sort(static (left, right) => left.Place.AsSpan().SequenceCompareTo(right.Place));
-        return new MemberCursor(parent, members);
-    }
-
-    private readonly record struct Member(byte[] Place, byte[] Name, JsonNode? Node);
-
-    private sealed class MemberCursor(JsonNode parent, List<Member> members) : ChildCursor
-    {
-        private int _next;
-
-        public override JsonNode? Next(Key key)
-        {
-            JsonNode? node = null;
-            for (; node is null && _next < members.Count; _next++)
-            {
-                node = members[_next].Node ?? Find(key, parent, members[_next].Name);
-            }
-
-            return node;
-        }
     }
 }

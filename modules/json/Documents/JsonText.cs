@@ -14,6 +14,8 @@ internal sealed class JsonText(RecordWriter? buffer = null)
     public static readonly SearchValues<byte> Escaped =
         SearchValues.Create([.. Enumerable.Range(0, ' ').Select(static control => (byte)control), (byte)'"', (byte)'\\']);
 
+    private const int PartBytes = 128 * 1024;
+
     private readonly RecordWriter _text = buffer ?? new() { Room = HeapRoom.OfProcess };
     private int _depth;
     private bool _isFirst;
@@ -26,6 +28,9 @@ internal sealed class JsonText(RecordWriter? buffer = null)
 
     /// <summary>The most bytes that the text may have.</summary>
     public int BytesMax { get; init; } = Limits.ValueBytesMax;
+
+    /// <summary>Takes a long text in parts, whose boundaries depend only on the text. <see cref="Written"/> is the rest then.</summary>
+    public Action<ReadOnlySpan<byte>>? Sink { get; init; }
 
     public ReadOnlySpan<byte> Written => _text.Written;
 
@@ -42,7 +47,8 @@ internal sealed class JsonText(RecordWriter? buffer = null)
         else
         {
             Begin(node.Type);
-            for (ChildCursor children = node.Children(key); children.Next(key) is { } child;)
+            using ChildCursor children = node.Children(key);
+            while (children.Next(key) is { } child)
             {
                 (node.Type == JsonType.Object ? Member(child.Name.Span) : Element()).Write(key, child);
             }
@@ -53,22 +59,28 @@ internal sealed class JsonText(RecordWriter? buffer = null)
         return this;
     }
 
-    public JsonText WriteArray(Key key, List<JsonNode> nodes)
-    {
-        Begin(JsonType.Array);
-        foreach (JsonNode node in nodes)
-        {
-            Element().Write(key, node);
-        }
-
-        End(JsonType.Array);
-        return this;
-    }
-
     public void Begin(JsonType container)
     {
         Append(container == JsonType.Array ? '[' : '{');
         (_depth, _isFirst) = (_depth + 1, true);
+    }
+
+    public JsonText Element()
+    {
+        if (Sink is not null && _text.Length >= PartBytes)
+        {
+            Sink(_text.Written);
+            _text.Clear();
+        }
+
+        if (!_isFirst)
+        {
+            Append(',');
+        }
+
+        _isFirst = false;
+        BreakLine();
+        return this;
     }
 
     public JsonText Member(ReadOnlySpan<byte> name)
@@ -140,18 +152,6 @@ internal sealed class JsonText(RecordWriter? buffer = null)
     {
         Span<byte> digits = stackalloc byte[JsonNumber.TextBytesMax];
         Append(digits[..number.Format(digits)]);
-    }
-
-    private JsonText Element()
-    {
-        if (!_isFirst)
-        {
-            Append(',');
-        }
-
-        _isFirst = false;
-        BreakLine();
-        return this;
     }
 
     private void BreakLine()

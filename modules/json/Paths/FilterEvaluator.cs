@@ -30,19 +30,11 @@ internal sealed class FilterEvaluator(PathEvaluator path)
             case Operation { Name: "!=" or "nin" } negated:
                 return !Holds(key, negated with { Name = negated.Name == "nin" ? "in" : "==" }, current);
             case Operation comparison when !IsValue(comparison):
-                List<JsonNode> rights = Evaluate(key, comparison.Right!, current);
-                foreach (JsonNode left in Evaluate(key, comparison.Left, current))
-                {
-                    foreach (JsonNode right in rights)
-                    {
-                        if (Compare(key, comparison.Name, left, right))
-                        {
-                            return true;
-                        }
-                    }
-                }
-
-                return false;
+                MatchList rights = Evaluate(key, comparison.Right!, current);
+                MatchList lefts = Evaluate(key, comparison.Left, current);
+                return (lefts.Only, rights.Only) is ({ } left, { } right)
+                    ? Compare(key, comparison.Name, left, right)
+                    : HoldsForAnyPair(key, comparison.Name, lefts, rights);
             case LiteralExpression { Value: { Type: JsonType.Boolean } literal }:
                 return literal.IsTrue;
             default:
@@ -50,20 +42,20 @@ internal sealed class FilterEvaluator(PathEvaluator path)
         }
     }
 
-    public List<JsonNode> Evaluate(Key key, Expression expression, JsonNode current)
+    public MatchList Evaluate(Key key, Expression expression, JsonNode current)
     {
         path.Charge(1);
         switch (expression)
         {
             case LiteralExpression literal:
-                return [literal.Value];
+                return new MatchList(literal.Value);
             case PathExpression query:
                 return path.Select(key, query.IsRelative ? current : path.Root, query.Segments);
             case Operation operation when IsValue(operation):
                 return PathFunctions.Apply(
-                    path, key, operation, Evaluate(key, operation.Left, current), operation.Right is null ? [] : Evaluate(key, operation.Right, current));
+                    path, key, operation, Evaluate(key, operation.Left, current), operation.Right is null ? MatchList.None : Evaluate(key, operation.Right, current));
             default:
-                return [JsonNode.Literal(Packed.Boolean(Holds(key, expression, current)))];
+                return new MatchList(JsonNode.Literal(Packed.Boolean(Holds(key, expression, current))));
         }
     }
 
@@ -75,6 +67,13 @@ internal sealed class FilterEvaluator(PathEvaluator path)
         : left.Type != right.Type || Packed.IsContainer(left.Value.Span) ? null
         : left.Type == JsonType.String ? left.Text.SequenceCompareTo(right.Text)
         : left.Value.Span.SequenceCompareTo(right.Value.Span);
+
+    private bool HoldsForAnyPair(Key key, string name, MatchList lefts, MatchList rights)
+    {
+        bool holds = false;
+        lefts.ForEach(key, (key, left) => (holds ? MatchList.None : rights).ForEach(key, (key, right) => holds = holds || Compare(key, name, left, right)));
+        return holds;
+    }
 
     private bool Compare(Key key, string name, JsonNode left, JsonNode right)
     {

@@ -23,6 +23,9 @@ internal sealed record JsonPath(byte[] Bytes, bool IsLegacy, Segment[] Segments,
     /// <summary>Whether it names one location, by member names and indexes only.</summary>
     public bool IsStatic => Array.TrueForAll(Segments, static segment => segment is { IsDescendant: false, Selectors: [NameSelector or IndexSelector] });
 
+    /// <summary>Whether no match can repeat, or lie inside another one.</summary>
+    public bool IsDisjoint => Array.TrueForAll(Segments, static segment => segment is { IsDescendant: false, Selectors: [_] });
+
     /// <exception cref="JsonCommandException">The path is invalid or too complex.</exception>
     public static JsonPath Parse(ReadOnlySpan<byte> text, bool mayCompute = false)
     {
@@ -45,10 +48,10 @@ internal sealed record JsonPath(byte[] Bytes, bool IsLegacy, Segment[] Segments,
     }
 
     /// <summary>The matching values, in document order.</summary>
-    public List<JsonNode> Select(Key key, JsonNode root) =>
+    public MatchList Select(Key key, JsonNode root) =>
         Computed is not null ? new FilterEvaluator(new PathEvaluator(root)).Evaluate(key, Computed, root)
-        : IsRoot ? [root]
-        : new PathEvaluator(root).Select(key, root, Segments);
+        : IsRoot ? new MatchList(root)
+        : new MatchList(key, (key, found) => new PathEvaluator(root).Select(key, root, Segments, found));
 }
 
 /// <summary>One step of a path.</summary>

@@ -16,12 +16,7 @@ internal sealed class PathEvaluator(JsonNode root)
 
     public JsonNode Root => root;
 
-    public List<JsonNode> Select(Key key, JsonNode start, ReadOnlySpan<Segment> segments)
-    {
-        List<JsonNode> matches = [];
-        Select(key, start, segments, matches);
-        return matches;
-    }
+    public MatchList Select(Key key, JsonNode start, Segment[] segments) => new(key, (key, found) => Select(key, start, segments, found));
 
     public void Visit(JsonNode node) => Charge(1 + (node.Value.Length / BytesPerVisit));
 
@@ -36,8 +31,8 @@ internal sealed class PathEvaluator(JsonNode root)
 
     private static long Clamp(long index, long count) => Math.Clamp(index < 0 ? index + count : index, 0, count);
 
-    /// <summary>Adds the matches to a list.</summary>
-    public void Select(Key key, JsonNode? node, ReadOnlySpan<Segment> segments, List<JsonNode> matches)
+    /// <summary>Reports each match.</summary>
+    public void Select(Key key, JsonNode? node, ReadOnlySpan<Segment> segments, MatchVisitor found)
     {
         if (node is null)
         {
@@ -47,34 +42,33 @@ internal sealed class PathEvaluator(JsonNode root)
         Visit(node);
         if (segments.IsEmpty)
         {
-            matches.Add(matches.Count < Limits.JsonPathMatchesMax
-                ? node
-                : throw new JsonCommandException($"ERR the JSON path matches more than {Limits.JsonPathMatchesMax} values"));
+            found(key, node);
             return;
         }
 
         foreach (Selector selector in segments[0].Selectors)
         {
-            Apply(key, node, selector, segments[1..], matches);
+            Apply(key, node, selector, segments[1..], found);
         }
 
-        for (ChildCursor? children = segments[0].IsDescendant ? node.Children(key) : null; children?.Next(key) is { } child;)
+        using ChildCursor? children = segments[0].IsDescendant ? node.Children(key) : null;
+        while (children?.Next(key) is { } child)
         {
-            Select(key, child, segments, matches);
+            Select(key, child, segments, found);
         }
     }
 
-    private void Apply(Key key, JsonNode node, Selector selector, ReadOnlySpan<Segment> rest, List<JsonNode> matches)
+    private void Apply(Key key, JsonNode node, Selector selector, ReadOnlySpan<Segment> rest, MatchVisitor found)
     {
         Visit(node);
         switch (selector)
         {
             case NameSelector name when node.Type == JsonType.Object:
-                Select(key, JsonObject.Find(key, node, name.Name), rest, matches);
+                Select(key, JsonObject.Find(key, node, name.Name), rest, found);
                 break;
             case IndexSelector { Index: long index } when node.Type == JsonType.Array:
                 JsonArray array = Open(key, node);
-                Select(key, array.At(key, index < 0 ? index + array.Count : index), rest, matches);
+                Select(key, array.At(key, index < 0 ? index + array.Count : index), rest, found);
                 break;
             case SliceSelector slice when node.Type == JsonType.Array:
                 JsonArray sliced = Open(key, node);
@@ -83,14 +77,17 @@ internal sealed class PathEvaluator(JsonNode root)
                 for (long at = start; at < end && elements.Next(key) is { } element; at++)
                 {
                     Charge(1);
-                    Select(key, (at - start) % slice.Step == 0 ? element : null, rest, matches);
+                    Select(key, (at - start) % slice.Step == 0 ? element : null, rest, found);
                 }
 
                 break;
             case FilterSelector { Filter: var filter }:
-                for (ChildCursor children = node.Children(key); children.Next(key) is { } child;)
+                using (ChildCursor children = node.Children(key))
                 {
-                    Select(key, filter is null || (_filters ??= new FilterEvaluator(this)).Holds(key, filter, child) ? child : null, rest, matches);
+                    while (children.Next(key) is { } child)
+                    {
+                        Select(key, filter is null || (_filters ??= new FilterEvaluator(this)).Holds(key, filter, child) ? child : null, rest, found);
+                    }
                 }
 
                 break;

@@ -11,37 +11,38 @@ internal static class PathFunctions
 {
     private static readonly Segment[] Children = [new(IsDescendant: false, [new FilterSelector(Filter: null)])];
 
-    public static List<JsonNode> Apply(PathEvaluator path, Key key, Operation operation, List<JsonNode> left, List<JsonNode> right)
+    public static MatchList Apply(PathEvaluator path, Key key, Operation operation, MatchList left, MatchList right)
     {
         // These give a list, which stands for an array.
         bool isList = operation.Left is Operation { Name: "keys" or "append" };
-        switch (operation.Name, left, right)
+        switch (operation.Name, left.Only, right.Only)
         {
             case ("count", _, _):
             case ("length", _, _) when isList:
                 return Computed(JsonNumber.Of((Int128)left.Count));
-            case ("length", [JsonNode one], _):
+            case ("length", { } one, _):
                 path.Visit(one);
-                return LengthOf(key, one) is long length ? Computed(JsonNumber.Of((Int128)length)) : [];
-            case ("value", [_], _):
+                return LengthOf(key, one) is long length ? Computed(JsonNumber.Of((Int128)length)) : MatchList.None;
+            case ("value", not null, _):
                 return left;
             case ("keys", _, _):
                 return NamesOf(path, key, left);
-            case ("concat", [{ Type: JsonType.String } first], [{ Type: JsonType.String } second]):
+            case ("concat", { Type: JsonType.String } first, { Type: JsonType.String } second):
                 path.Visit(first);
                 path.Visit(second);
-                return first.Text.Length <= Limits.ValueBytesMax - second.Text.Length ? [JsonNode.Literal(Packed.String([.. first.Text, .. second.Text]))] : [];
-            case ("append", _, [JsonNode added]):
-                return [.. !isList && left is [{ Type: JsonType.Array } whole] ? path.Select(key, whole, Children) : left, added];
+                return new MatchList(
+                    first.Text.Length <= Limits.ValueBytesMax - second.Text.Length ? JsonNode.Literal(Packed.String([.. first.Text, .. second.Text])) : null);
+            case ("append", _, { } added):
+                return Append(key, !isList && left.Only is { Type: JsonType.Array } whole ? path.Select(key, whole, Children) : left, added);
             case ("sum" or "min" or "max" or "avg" or "stddev" or "first" or "last" or "index", _, _):
-                List<JsonNode> elements = isList ? left : left is [{ Type: JsonType.Array } array] ? path.Select(key, array, Children) : [];
-                return elements.Count == 0 ? [] : OfElements(key, operation.Name, elements, right);
-            case ("negate" or "abs" or "ceiling" or "floor", [{ IsNumber: true } number], _):
+                MatchList elements = isList ? left : left.Only is { Type: JsonType.Array } array ? path.Select(key, array, Children) : MatchList.None;
+                return operation.Name is "first" or "last" or "index" ? Pick(key, operation.Name, elements, right.Only) : Aggregate(key, operation.Name, elements);
+            case ("negate" or "abs" or "ceiling" or "floor", { IsNumber: true } number, _):
                 return Computed(Calculate(operation.Name, number.Number(key)));
-            case ("+" or "-" or "*" or "/" or "%", [{ IsNumber: true } first], [{ IsNumber: true } second]):
+            case ("+" or "-" or "*" or "/" or "%", { IsNumber: true } first, { IsNumber: true } second):
                 return Computed(Calculate(operation.Name, first.Number(key), second.Number(key)));
             default:
-                return [];
+                return MatchList.None;
         }
     }
 
@@ -52,42 +53,43 @@ internal static class PathFunctions
         _ => null,
     };
 
-    private static List<JsonNode> Computed(JsonNumber number) => number.IsStorable ? [JsonNode.Literal(number.Pack())] : [];
+    private static MatchList Computed(JsonNumber number) => new(number.IsStorable ? JsonNode.Literal(number.Pack()) : null);
 
-    private static List<JsonNode> NamesOf(PathEvaluator path, Key key, List<JsonNode> values)
+    private static MatchList NamesOf(PathEvaluator path, Key key, MatchList values) => new(key, (key, found) => values.ForEach(key, (key, value) =>
+        path.Select(key, value.Type == JsonType.Object ? value : null, Children, (key, member) => found(key, JsonNode.Literal(Packed.String(member.Name.Span))))));
+
+    private static MatchList Append(Key key, MatchList elements, JsonNode added) => new(key, (key, found) =>
     {
-        List<JsonNode> members = [];
-        foreach (JsonNode value in values.Where(static value => value.Type == JsonType.Object))
-        {
-            path.Select(key, value, Children, members);
-        }
+        elements.ForEach(key, found);
+        found(key, added);
+    });
 
-        return members.ConvertAll(static member => JsonNode.Literal(Packed.String(member.Name.Span)));
+    private static MatchList Pick(Key key, string name, MatchList elements, JsonNode? argument)
+    {
+        Int128 index = name == "first" ? 0 : name == "last" ? -1 : argument is { Type: JsonType.Integer } ? argument.Number(key).Integer : elements.Count;
+        index += index < 0 ? elements.Count : 0;
+        JsonNode? picked = null;
+        elements.ForEach(key, (_, element) => picked = index-- == 0 ? element : picked);
+        return new MatchList(picked);
     }
 
-    private static List<JsonNode> OfElements(Key key, string name, List<JsonNode> elements, List<JsonNode> argument)
+    private static MatchList Aggregate(Key key, string name, MatchList elements)
     {
-        if (name is "first" or "last" or "index")
+        double fold(Key key, double result, Func<double, double, double> combine)
         {
-            Int128 index = name == "first" ? 0 : name == "last" ? -1 : argument is [{ Type: JsonType.Integer } one] ? one.Number(key).Integer : elements.Count;
-            index += index < 0 ? elements.Count : 0;
-            return index >= 0 && index < elements.Count ? [elements[(int)index]] : [];
+            elements.ForEach(key, (key, element) => result = combine(result, element.IsNumber ? element.Number(key).Float : double.NaN));
+            return result;
         }
 
-        double[] numbers = new double[elements.Count];
-        for (int i = 0; i < numbers.Length; i++)
+        double sum = fold(key, 0, static (total, number) => total + number);
+        double mean = sum / elements.Count;
+        return double.IsNaN(mean) ? MatchList.None : Computed(JsonNumber.Of(name switch
         {
-            numbers[i] = elements[i].IsNumber ? elements[i].Number(key).Float : double.NaN;
-        }
-
-        double mean = numbers.Average();
-        return double.IsNaN(mean) ? [] : Computed(JsonNumber.Of(name switch
-        {
-            "sum" => numbers.Sum(),
-            "min" => numbers.Min(),
-            "max" => numbers.Max(),
+            "sum" => sum,
+            "min" => fold(key, double.PositiveInfinity, Math.Min),
+            "max" => fold(key, double.NegativeInfinity, Math.Max),
             "avg" => mean,
-            _ => Math.Sqrt(numbers.Average(number => (number - mean) * (number - mean))),
+            _ => Math.Sqrt(fold(key, 0, (total, number) => total + ((number - mean) * (number - mean))) / elements.Count),
         }));
     }
 
