@@ -282,6 +282,7 @@ internal sealed class NodeBlueprint : IAsyncDisposable
             .AddSingleton<INodeStatistics>(new StatisticsService(Clients, Data, Cluster, Lifetime, _catalog, Extensions, Sampler, drift))
             .AddSingleton<IClientStatistics>(new ClientStatisticsService(Clients, Sampler))
             .AddSingleton<IMemoryBudget>(new BudgetService(Memory, Live))
+            .AddSingleton<IScratchSpace>(new ScratchService(Data))
             .AddSingleton<ICheckpoints>(new CheckpointService(Data, Sampler))
             .AddSingleton<IWriteProgress>(new WriteProgressService(Data, Cluster, Time))
             .AddSingleton<INodeJournal>(new JournalService(Data))

@@ -60,9 +60,9 @@ internal static class KeySorts
         bool isAlphabetic = options.IsAlphabetic || isForced;
         SortPattern? by = isForced ? null : options.By;
         bool isReturned = !isStored && first <= count && options.Get.Count == 0 && !(isAlphabetic && by is not null);
-        using var sorted = new SortBuffer(
-            call.Keyspace, (a, b) => SortEntry.Compare(a, b, isAlphabetic, options.IsDescending), wanted: count > 0 ? last + 1 : 0,
-            isReturned ? long.MaxValue : call.Keyspace.WorkingBytes);
+        using var sorted = new ExternalSort<SortEntry>(
+            (a, b) => SortEntry.Compare(a, b, isAlphabetic, options.IsDescending), wanted: count > 0 ? last + 1 : 0,
+            isReturned ? long.MaxValue : call.Keyspace.WorkingBytes, call.Keyspace.CreateScratchFile);
         foreach (SortEntry entry in Take(key, isDescending: false, 0, length))
         {
             if (!entry.TryWeigh(by is null ? entry.Element : by.Read(call, entry.Element), isAlphabetic))

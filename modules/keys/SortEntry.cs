@@ -1,17 +1,20 @@
 using Marekvs.Abstractions.Commands;
+using Marekvs.Abstractions.Crdt;
+using Marekvs.Abstractions.Records;
 
 namespace Marekvs.Modules.Keys;
 
 /// <summary>An element on its way through SORT.</summary>
 /// <param name="Element">Its value.</param>
 /// <param name="Index">Its place before sorting.</param>
-internal sealed record SortEntry(byte[] Element, long Index)
+internal sealed record SortEntry(byte[] Element, long Index) : ISortItem<SortEntry>
 {
     private const int ObjectBytes = 96;
 
-    // In a scratch file, these stand in place of the length of the text.
-    private const int NoText = -1;
-    private const int TextIsElement = -2;
+    // In a scratch file, these say where the text is.
+    private const byte NoText = 0;
+    private const byte TextIsElement = 1;
+    private const byte TextFollows = 2;
 
     /// <summary>What it is sorted by as a number; an element without a weight has 0.</summary>
     internal double Number { get; private set; }
@@ -19,27 +22,26 @@ internal sealed record SortEntry(byte[] Element, long Index)
     /// <summary>What it is sorted by as bytes, null without a weight.</summary>
     internal byte[]? Text { get; private set; }
 
-    /// <summary>About the memory that it takes.</summary>
-    internal long Bytes => ObjectBytes + Element.Length + (Text is null || Text == Element ? 0L : Text.Length);
+    public long Bytes => ObjectBytes + Element.Length + (Text is null || Text == Element ? 0L : Text.Length);
 
-    internal static SortEntry Read(BinaryReader file)
+    public static SortEntry Read(ref RecordReader reader)
     {
-        byte[] element = file.ReadBytes(file.ReadInt32());
-        return new SortEntry(element, file.ReadInt64())
+        byte[] element = reader.ReadBytes(reader.ReadLength()).ToArray();
+        return new SortEntry(element, reader.ReadInt64())
         {
-            Number = file.ReadDouble(),
-            Text = file.ReadInt32() switch { NoText => null, TextIsElement => element, int length => file.ReadBytes(length) },
+            Number = BitConverter.Int64BitsToDouble(reader.ReadInt64()),
+            Text = reader.ReadByte() switch { NoText => null, TextIsElement => element, _ => reader.ReadRest().ToArray() },
         };
     }
 
-    internal void Write(BinaryWriter file)
+    public void Write(RecordWriter writer)
     {
-        file.Write(Element.Length);
-        file.Write(Element);
-        file.Write(Index);
-        file.Write(Number);
-        file.Write(Text is null ? NoText : Text == Element ? TextIsElement : Text.Length);
-        file.Write(Text == Element ? [] : Text.AsSpan());
+        writer.WriteLength(Element.Length);
+        writer.WriteBytes(Element);
+        writer.WriteInt64(Index);
+        writer.WriteInt64(BitConverter.DoubleToInt64Bits(Number));
+        writer.WriteByte(Text is null ? NoText : Text == Element ? TextIsElement : TextFollows);
+        writer.WriteBytes(Text == Element ? [] : Text.AsSpan());
     }
 
     /// <summary>Sets what the element is sorted by.</summary>

@@ -36,7 +36,7 @@ public sealed class SearchModule : IModule, IChangeSubscriber, IQueryHandler, IF
     /// <summary>Made by the node.</summary>
     public SearchModule(
         ISharedMaps maps, IDerivedStorage storage, IScatterGather cluster, IMemoryReservations memory, INodeCommands commands, ILoadedExtensions extensions,
-        TimeProvider time, ILogger<SearchModule> logger)
+        IScratchSpace scratch, TimeProvider time, ILogger<SearchModule> logger)
     {
         ArgumentNullException.ThrowIfNull(memory);
         _logger = logger;
@@ -46,8 +46,8 @@ public sealed class SearchModule : IModule, IChangeSubscriber, IQueryHandler, IF
         _indexer = new Indexer(_indexes, time);
         _scan = new InitialScan(_indexes, _indexer, logger, _stop.Token);
         var access = new IndexAccess(_indexes, _indexer, _scan, time);
-        _shards = new ShardServer(new ShardQueries(Catalog, access, time).RunAsync, time);
-        _coordinator = new Coordinator(Catalog, cluster, time);
+        _shards = new ShardServer(new ShardQueries(Catalog, access, scratch, time).RunAsync, time);
+        _coordinator = new Coordinator(Catalog, cluster, scratch, time);
         _cursors = new Cursors(time);
         _indexCommands = new IndexCommands(Catalog, access, _coordinator, _cursors, commands);
         _temporary = new TemporaryIndexes(Catalog, _indexCommands, time);

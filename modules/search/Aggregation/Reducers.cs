@@ -14,11 +14,11 @@ internal static class Reducers
     /// <param name="args">Its arguments.</param>
     /// <param name="useProperty">Checks a property, and yields its name without the <c>@</c>.</param>
     /// <param name="random">For samples.</param>
-    public static Func<QueryBudget, Reducer> Parse(string function, Arguments args, Func<string, string> useProperty, Random random)
+    public static Func<ReducerMemory, Reducer> Parse(string function, Arguments args, Func<string, string> useProperty, Random random)
     {
         string name = function.ToUpperInvariant();
         string property = name == "COUNT" ? "" : useProperty(args.Next(name));
-        Func<QueryBudget, Reducer> create = name switch
+        Func<ReducerMemory, Reducer> create = name switch
         {
             "COUNT" => static _ => Fold(static _ => 1, 0, static (sum, one) => sum + one),
             "SUM" => _ => Fold(row => row[property].AsNumber(), 0, static (sum, one) => sum + one),
@@ -26,8 +26,8 @@ internal static class Reducers
             "MAX" => _ => Fold(row => row[property].AsNumber(), double.NegativeInfinity, Math.Max),
             "AVG" => _ => Moments(property, static (count, sum, _) => sum / count),
             "STDDEV" => _ => Moments(property, static (count, _, squares) => count < 2 ? 0 : Math.Sqrt(squares / (count - 1))),
-            "COUNT_DISTINCT" or "COUNT_DISTINCTISH" => budget => Distinct(row => [row[property]], budget, static values => values.Count),
-            "TOLIST" => budget => Distinct(row => row[property].List ?? [row[property]], budget, Value.Of),
+            "COUNT_DISTINCT" or "COUNT_DISTINCTISH" => memory => CountDistinct(property, memory),
+            "TOLIST" => memory => ToList(property, memory),
             "QUANTILE" => Quantile(property, args.Number(name, min: 0, max: 1)),
             "FIRST_VALUE" => First(property, args.Accept("BY") ? useProperty(args.Next("BY")) : null, isDescending: !args.Accept("ASC") && args.Accept("DESC")),
             "RANDOM_SAMPLE" => Sample(property, (int)args.Integer(name, min: 0, SampleMax), random),
@@ -57,29 +57,40 @@ internal static class Reducers
             () => finish(count, sum, squares));
     }
 
-    private static Reducer Distinct(Func<Row, Value[]> read, QueryBudget budget, Func<HashSet<Value>, Value> finish)
+    private static Reducer ToList(string property, ReducerMemory memory)
     {
         HashSet<Value> values = [];
-        return new Reducer(row => Array.ForEach(read(row), value => budget.Hold(!value.IsNull && values.Add(value) ? value.Bytes : 0)), () => finish(values));
+        return new Reducer(
+            row => Array.ForEach(row[property].List ?? [row[property]], value => memory.Hold(!value.IsNull && values.Add(value) ? value.Bytes : 0)),
+            () => Value.Of(values));
+    }
+
+    /// <summary>Null sorts first, so it is never a change.</summary>
+    private static Reducer CountDistinct(string property, ReducerMemory memory)
+    {
+        int list = memory.CreateList();
+        return new Reducer(
+            row => memory.AddUnlessRecent(list, row[property]),
+            () => memory.Read(list).Aggregate((Last: Value.Null, Changes: 0.0), static (seen, value) => (value, seen.Changes + (value.Equals(seen.Last) ? 0 : 1))).Changes);
     }
 
     /// <summary>By the nearest rank.</summary>
-    private static Func<QueryBudget, Reducer> Quantile(string property, double quantile) => budget =>
+    private static Func<ReducerMemory, Reducer> Quantile(string property, double quantile) => memory =>
     {
-        List<double> numbers = [];
+        (int list, int count) = (memory.CreateList(), 0);
         return new Reducer(
             row =>
             {
                 if (row[property].AsNumber() is { } number)
                 {
-                    budget.Hold(sizeof(double));
-                    numbers.Add(number);
+                    memory.Add(list, number);
+                    count++;
                 }
             },
-            () => numbers.Count == 0 ? double.NaN : numbers.Order().ElementAt(Math.Max(0, (int)Math.Ceiling(quantile * numbers.Count) - 1)));
+            () => count == 0 ? double.NaN : memory.Read(list).ElementAt(Math.Max(0, (int)Math.Ceiling(quantile * count) - 1)));
     };
 
-    private static Func<QueryBudget, Reducer> First(string property, string? by, bool isDescending) => budget =>
+    private static Func<ReducerMemory, Reducer> First(string property, string? by, bool isDescending) => memory =>
     {
         (Value Value, Value Key)? best = null;
         return new Reducer(
@@ -88,7 +99,7 @@ internal static class Reducers
                 Value key = by is null ? Value.Null : row[by];
                 if (best is not { } known || Value.CompareForSort(key, known.Key, isDescending) < 0)
                 {
-                    budget.Hold(row[property].Bytes + key.Bytes - (best?.Value.Bytes + best?.Key.Bytes ?? 0));
+                    memory.Hold(row[property].Bytes + key.Bytes - (best?.Value.Bytes + best?.Key.Bytes ?? 0));
                     best = (row[property], key);
                 }
             },
@@ -96,7 +107,7 @@ internal static class Reducers
     };
 
     /// <summary>Reservoir sampling.</summary>
-    private static Func<QueryBudget, Reducer> Sample(string property, int size, Random random) => budget =>
+    private static Func<ReducerMemory, Reducer> Sample(string property, int size, Random random) => memory =>
     {
         List<Value> sample = [];
         long seen = 0;
@@ -105,12 +116,12 @@ internal static class Reducers
             {
                 if (row[property] is { IsNull: false } value && ++seen <= size)
                 {
-                    budget.Hold(value.Bytes);
+                    memory.Hold(value.Bytes);
                     sample.Add(value);
                 }
                 else if (!row[property].IsNull && random.NextInt64(seen) is var place && place < size)
                 {
-                    budget.Hold(row[property].Bytes - sample[(int)place].Bytes);
+                    memory.Hold(row[property].Bytes - sample[(int)place].Bytes);
                     sample[(int)place] = row[property];
                 }
             },

@@ -49,7 +49,7 @@ internal sealed class RowStep(string name, Func<Row, QueryBudget, bool> keeps, b
     });
 }
 
-/// <summary>SORTBY and LIMIT. It holds only the rows up to the end of the limit, and keeps equal rows in their order.</summary>
+/// <summary>SORTBY and LIMIT. It keeps only the rows up to the end of the limit, and leaves equal rows in their order.</summary>
 internal sealed class ArrangeStep() : Step("Sorter")
 {
     /// <summary>As in Redis, SORTBY without MAX or LIMIT yields so many rows.</summary>
@@ -77,73 +77,18 @@ internal sealed class ArrangeStep() : Step("Sorter")
             yield break;
         }
 
-        var top = new TopList<(Row Row, long Arrival)>(
-            Count == 0 ? 0 : Offset + Count,
-            (left, right) => Order!(left.Row, right.Row) is not 0 and int order ? order : left.Arrival.CompareTo(right.Arrival),
-            static one => one.Row.Bytes, budget);
+        QuerySort<NumberedRow> top = budget.CreateSort(NumberedRow.Stable((left, right) => Order!(left.Row, right.Row)), Count == 0 ? 0 : Offset + Count);
         long total = 0;
         await foreach (Row row in rows)
         {
             budget.Step();
-            top.Add((row, total++));
+            top.Add(new NumberedRow(row, total++));
         }
 
         budget.Total = total;
-        foreach ((Row row, _) in top.ToList().Skip((int)Offset))
+        foreach ((Row row, _, _) in top.Drain().Skip((int)Offset))
         {
             yield return row;
-        }
-    }
-}
-
-/// <summary>GROUPBY. A row whose property is a list belongs to a group for each item.</summary>
-internal sealed class GroupStep(string[] properties, List<(string Name, Func<QueryBudget, Reducer> Create)> reducers) : Step("Grouper")
-{
-    private const int ReducerBytes = 128;
-
-    public override async IAsyncEnumerable<Row> RunAsync(IAsyncEnumerable<Row> rows, QueryBudget budget)
-    {
-        Dictionary<Value, Reducer[]> groups = [];
-        await foreach (Row row in rows)
-        {
-            foreach (Value key in KeysOf(row))
-            {
-                budget.Step();
-                if (!groups.TryGetValue(key, out Reducer[]? group))
-                {
-                    budget.Hold(key.Bytes + ((reducers.Count + 1) * ReducerBytes));
-                    groups[key] = group = [.. reducers.Select(reducer => reducer.Create(budget))];
-                }
-
-                Array.ForEach(group, reducer => reducer.Add(row));
-            }
-        }
-
-        budget.Total = groups.Count;
-        foreach ((Value key, Reducer[] group) in groups)
-        {
-            var row = new Row();
-            foreach ((string name, Value value) in properties.Zip(key.List!).Concat(reducers.Zip(group, static (named, reducer) => (named.Name, reducer.Result()))))
-            {
-                row[name] = value;
-            }
-
-            yield return row;
-        }
-    }
-
-    /// <summary>Counts through the combinations like an odometer.</summary>
-    private IEnumerable<Value> KeysOf(Row row)
-    {
-        Value[][] choices = Array.ConvertAll(properties, property => row[property].List switch { null => [row[property]], [] => [Value.Null], var items => items });
-        int[] chosen = new int[choices.Length];
-        for (int turned = 0; turned >= 0;)
-        {
-            yield return Value.Of(choices.Select((items, i) => items[chosen[i]]));
-            for (turned = choices.Length - 1; turned >= 0 && ++chosen[turned] == choices[turned].Length; turned--)
-            {
-                chosen[turned] = 0;
-            }
         }
     }
 }

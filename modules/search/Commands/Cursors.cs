@@ -17,9 +17,9 @@ internal sealed class Cursors(TimeProvider time)
 
     public int Count => _open.Count;
 
-    public void RemoveIdle() => _open.RemoveIdle().ForEach(static cursor => cursor.Source.Dispose());
+    public void RemoveIdle() => _open.RemoveIdle().ForEach(static cursor => cursor.Close());
 
-    /// <summary>Answers with the first rows. The cursor now owns its source.</summary>
+    /// <summary>Answers with the first rows. The cursor now owns its source and its budget.</summary>
     public async Task OpenAsync(Cursor cursor, RespWriter reply)
     {
         long id = 0;
@@ -29,7 +29,7 @@ internal sealed class Cursors(TimeProvider time)
         }
         finally
         {
-            (id == 0 ? cursor.Source : null)?.Dispose();
+            (id == 0 ? cursor : null)?.Close();
         }
 
         await ReadAsync(id, cursor, cursor.Options.Count, reply, cursor.Budget.Cancellation);
@@ -51,7 +51,7 @@ internal sealed class Cursors(TimeProvider time)
     {
         long id = Arguments.ParseInteger(ByteText.Of(call.Args[3]), "the cursor", min: 0, long.MaxValue);
         _ = Find(id, call.Session) ?? throw new QueryException("Cursor does not exist");
-        _open.Remove(id)?.Source.Dispose();
+        _open.Remove(id)?.Close();
         return Reply.Ok;
     }
 
@@ -88,7 +88,7 @@ internal sealed class Cursors(TimeProvider time)
         finally
         {
             Volatile.Write(ref cursor.IsBusy, false);
-            (hasMore ? null : _open.Remove(id))?.Source.Dispose();
+            (hasMore ? null : _open.Remove(id))?.Close();
         }
     }
 }
@@ -98,4 +98,10 @@ internal sealed record Cursor(GatheredRows Source, IAsyncEnumerator<Row> Rows, Q
     private bool _isBusy;
 
     public ref bool IsBusy => ref _isBusy;
+
+    public void Close()
+    {
+        Source.Dispose();
+        Budget.Dispose();
+    }
 }

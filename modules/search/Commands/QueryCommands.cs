@@ -101,6 +101,7 @@ internal sealed class QueryCommands(IndexCatalog catalog, Coordinator coordinato
         else
         {
             using (gathered)
+            using (budget)
             {
                 List<Row> all = await Coordinator.CollectAsync(rows, budget);
                 reply.AggregateResults(budget.Total ?? all.Count, all);
@@ -116,7 +117,7 @@ internal sealed class QueryCommands(IndexCatalog catalog, Coordinator coordinato
         var request = new HybridRequest(catalog.Current, call.Arguments, ShardQueries.CreateRandom(coordinator.Time));
         (List<Row> Rows, ShardSummary[] Nodes)[] parts = await Task.WhenAll(
             CollectAsync(RequestKind.HybridText, request.Parts[0], call, cancellation), CollectAsync(RequestKind.HybridVector, request.Parts[1], call, cancellation));
-        QueryBudget budget = coordinator.CreateBudget(request.Parts[0].Timeout, cancellation);
+        using QueryBudget budget = coordinator.CreateBudget(request.Parts[0].Timeout, cancellation);
         List<Row> fused = [.. request.Fuse(parts[0].Rows, parts[1].Rows)];
         List<Row> rows = await Coordinator.CollectAsync(Step.RunAll(request.Steps, fused.ToAsyncEnumerable(), budget), budget);
         reply.HybridResults(budget.Total ?? fused.Count, rows, coordinator.Time.GetElapsedTime(startedAt));
@@ -129,7 +130,7 @@ internal sealed class QueryCommands(IndexCatalog catalog, Coordinator coordinato
     private async Task<(List<Row> Rows, ShardSummary[] Nodes)> CollectAsync(RequestKind kind, QueryPlan plan, Call call, CancellationToken cancellation)
     {
         using GatheredRows gathered = await GatherAsync(kind, plan, call, cancellation);
-        QueryBudget budget = coordinator.CreateBudget(plan.Timeout, cancellation);
+        using QueryBudget budget = coordinator.CreateBudget(plan.Timeout, cancellation);
         return (await Coordinator.CollectAsync(gathered.Finish(plan, budget), budget), [.. gathered.Summaries]);
     }
 

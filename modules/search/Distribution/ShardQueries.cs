@@ -1,4 +1,5 @@
 using Marekvs.Abstractions.Hosting;
+using Marekvs.Abstractions.Services;
 using Marekvs.Modules.Search.Aggregation;
 using Marekvs.Modules.Search.Catalog;
 using Marekvs.Modules.Search.Indexing;
@@ -11,7 +12,7 @@ using Marekvs.Modules.Search.Values;
 namespace Marekvs.Modules.Search.Distribution;
 
 /// <summary>Computes this node's result of each kind of request.</summary>
-internal sealed class ShardQueries(IndexCatalog catalog, IndexAccess access, TimeProvider time)
+internal sealed class ShardQueries(IndexCatalog catalog, IndexAccess access, IScratchSpace scratch, TimeProvider time)
 {
     /// <summary>The correction in a row of FT.SPELLCHECK.</summary>
     public const string TermProperty = "term";
@@ -27,7 +28,7 @@ internal sealed class ShardQueries(IndexCatalog catalog, IndexAccess access, Tim
 
         CatalogSnapshot definitions = catalog.Current;
         IndexDefinition index = Find(definitions, request) ?? throw Errors.IndexChanged;
-        IndexReader reader = await access.OpenAsync(index, query, new QueryBudget(time, definitions.Settings.Timeout).Restart(cancellation));
+        IndexReader reader = await access.OpenAsync(index, query, new QueryBudget(time, scratch, definitions.Settings.Timeout).Restart(cancellation));
         return request.Kind switch
         {
             RequestKind.Search => Run(new SearchRequest(definitions, request.Arguments).Plan, reader, request),
@@ -51,7 +52,17 @@ internal sealed class ShardQueries(IndexCatalog catalog, IndexAccess access, Tim
     {
         QueryBudget budget = reader.Budget;
         budget.Timeout = plan.Timeout;
-        Selector selector = reader.Locked(() => new Selector(reader, plan.Selection, request.Access));
+        Selector selector;
+        try
+        {
+            selector = reader.Locked(() => new Selector(reader, plan.Selection, request.Access));
+        }
+        catch
+        {
+            budget.Dispose();
+            throw;
+        }
+
         Value profile = request.IsProfiled ? Value.Of([budget.Elapsed.TotalMilliseconds, selector.Profile]) : Value.Null;
         (long matches, budget.ScoreMax) = (selector.Matches, selector.ScoreMax);
         var loader = new RowLoader(reader, plan.Selection, plan.Projection, selector.Distances);

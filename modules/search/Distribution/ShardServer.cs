@@ -25,15 +25,24 @@ internal sealed class ShardServer(Func<ShardRequest, PartitionQuery, Cancellatio
 
     private readonly IdleTable<PagedResult> _streams = new("open results", 4 * Limits.SearchCursorsMax, time);
 
-    public void RemoveIdle() => _streams.RemoveIdle();
+    public void RemoveIdle() => _streams.RemoveIdle().ForEach(static result => result.Close());
 
     public async Task<byte[]> AnswerAsync(PartitionQuery query, CancellationToken cancellation)
     {
         if (query.Request.Span is not [>= (byte)RequestKind.NextPage, ..])
         {
             var result = new PagedResult(await run(ShardRequest.Read(query.Request.Span), query, cancellation), query.Node);
-            ShardPage first = await result.ReadAsync(page: 0, cancellation);
-            return (result.HasMore ? first with { Stream = _streams.Add(result, IdleMax) } : first).Encode();
+            long kept = 0;
+            try
+            {
+                ShardPage first = await result.ReadAsync(page: 0, cancellation);
+                kept = result.HasMore ? _streams.Add(result, IdleMax) : 0;
+                return (first with { Stream = kept }).Encode();
+            }
+            finally
+            {
+                (kept == 0 ? result : null)?.Close();
+            }
         }
 
         var reader = new RecordReader(query.Request.Span);
@@ -41,6 +50,7 @@ internal sealed class ShardServer(Func<ShardRequest, PartitionQuery, Cancellatio
         PagedResult? stream = kind == RequestKind.Close ? _streams.Remove(id) : _streams.Use(id);
         if (kind != RequestKind.NextPage)
         {
+            (kind == RequestKind.Close ? stream : null)?.Close();
             return [];
         }
 
@@ -57,6 +67,8 @@ internal sealed class ShardServer(Func<ShardRequest, PartitionQuery, Cancellatio
         private bool _hasEnded;
 
         public bool HasMore => !_hasEnded || !_unsent.IsEmpty;
+
+        public void Close() => result.Reader.Budget.Dispose();
 
         /// <summary>A request may come twice, and then gets the same page.</summary>
         public Task<ShardPage> ReadAsync(uint page, CancellationToken cancellation)

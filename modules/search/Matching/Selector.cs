@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using Marekvs.Modules.Search.Indexing;
 using Marekvs.Modules.Search.Queries;
 using Marekvs.Modules.Search.Schema;
@@ -24,11 +23,6 @@ internal sealed record Selection(ParsedQuery Query, WordExpander Expander, int S
     public long? Top { get; init; }
 }
 
-internal readonly record struct Hit(ulong Document, double Score, double Distance = 0, Value SortKey = default)
-{
-    public long Bytes => 2 * SortKey.Bytes;
-}
-
 /// <summary>Evaluates a selection on one node. The caller holds the read lock.</summary>
 internal sealed class Selector
 {
@@ -52,7 +46,8 @@ internal sealed class Selector
         Hits = selection.Query.Knn is { } knn ? SelectNearest(knn) : selection.Top is { } top ? SelectTop(top) : SelectAll();
     }
 
-    public List<Hit> Hits { get; }
+    /// <summary>To be read once, with or without the lock.</summary>
+    public IEnumerable<Hit> Hits { get; }
 
     /// <summary>The number of all matches.</summary>
     public long Matches { get; private set; }
@@ -81,21 +76,22 @@ internal sealed class Selector
         }
     }
 
-    private List<Hit> SelectAll()
+    private IEnumerable<Hit> SelectAll(List<ulong>? documents = null)
     {
-        List<Hit> hits = [];
+        QuerySort<Hit> hits = _reader.Budget.CreateSort<Hit>(static (left, right) => left.Document.CompareTo(right.Document));
         foreach (Hit hit in Walk())
         {
-            _reader.Budget.Hold(Unsafe.SizeOf<Hit>());
             hits.Add(hit);
+            _reader.Budget.Hold(documents is null ? 0 : sizeof(ulong));
+            documents?.Add(hit.Document);
         }
 
-        return hits;
+        return hits.Drain();
     }
 
-    private List<Hit> SelectTop(long count)
+    private IEnumerable<Hit> SelectTop(long count)
     {
-        var top = new TopList<Hit>(count, Compare, static hit => hit.Bytes, _reader.Budget);
+        QuerySort<Hit> top = _reader.Budget.CreateSort<Hit>(Compare, count);
         bool isFirstBest = count == 0 || (_selection.SortBy is null && HasEqualScores);
         bool isCountKnown = isFirstBest && _root.IsEstimateExact && _reader.Share.IsAll && _access is null;
         foreach (Hit hit in Walk())
@@ -111,7 +107,7 @@ internal sealed class Selector
             }
         }
 
-        return top.ToList();
+        return top.Drain();
     }
 
     private List<Hit> SelectNearest(VectorQuery knn)
@@ -125,9 +121,11 @@ internal sealed class Selector
         }
         else
         {
-            List<Hit> matches = SelectAll();
-            List<ulong> candidates = matches.ConvertAll(static hit => hit.Document);
-            hits = search.Nearest(candidates).ConvertAll(near => matches[candidates.BinarySearch(near.Id)] with { Distance = near.Distance });
+            List<ulong> candidates = [];
+            IEnumerable<Hit> matches = SelectAll(candidates);
+            var distances = search.Nearest(candidates).ToDictionary(static near => near.Id, static near => near.Distance);
+            hits = [.. matches.Where(hit => distances.ContainsKey(hit.Document)).Select(hit => hit with { Distance = distances[hit.Document] })];
+            hits.Sort(Hit.ByDistance);
         }
 
         Matches = hits.Count;

@@ -1,3 +1,5 @@
+using Marekvs.Abstractions.Crdt;
+using Marekvs.Abstractions.Records;
 using Marekvs.Modules.Search.Indexing;
 using Marekvs.Modules.Search.Queries;
 using Marekvs.Modules.Search.Schema;
@@ -5,19 +7,20 @@ using Marekvs.Modules.Search.Values;
 
 namespace Marekvs.Modules.Search.Matching;
 
-/// <summary>Documents that are collected in memory.</summary>
+/// <summary>Documents that are collected and then sorted.</summary>
 internal class SetMatcher(QueryBudget budget, string kind, string label = "") : Matcher(kind, label)
 {
-    private readonly List<ulong> _documents = [];
-    private bool _isSorted;
-    private int _next;
+    private readonly QuerySort<Collected> _documents = budget.CreateSort<Collected>(static (left, right) => left.Document.CompareTo(right.Document));
+    private IEnumerator<Collected>? _sorted;
+    private ulong _next;
+    private long _count;
 
-    public override long Estimate => _documents.Count;
+    public override long Estimate => _count;
 
     public void Add(ulong document)
     {
-        budget.Hold(sizeof(ulong));
-        _documents.Add(document);
+        _documents.Add(new Collected(document));
+        _count++;
     }
 
     public void AddAll(Matcher matcher)
@@ -30,18 +33,22 @@ internal class SetMatcher(QueryBudget budget, string kind, string label = "") : 
 
     protected override ulong Seek(ulong target)
     {
-        if (!_isSorted)
+        _sorted ??= _documents.Drain().GetEnumerator();
+        while (_next < target)
         {
-            _documents.Sort();
-            _isSorted = true;
+            _next = _sorted.MoveNext() ? _sorted.Current.Document : End;
         }
 
-        while (_next < _documents.Count && _documents[_next] < target)
-        {
-            _next++;
-        }
+        return _next;
+    }
 
-        return _next < _documents.Count ? _documents[_next] : End;
+    private readonly record struct Collected(ulong Document) : ISortItem<Collected>
+    {
+        public long Bytes => sizeof(ulong);
+
+        public static Collected Read(ref RecordReader reader) => new(reader.ReadUInt64());
+
+        public void Write(RecordWriter writer) => writer.WriteUInt64(Document);
     }
 }
 

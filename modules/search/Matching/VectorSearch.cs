@@ -86,12 +86,14 @@ internal sealed class VectorSearch(IndexReader reader, VectorQuery query)
 
     private List<Neighbor> Top(IEnumerable<Neighbor> all)
     {
-        var top = new TopList<Neighbor>(query.Count, static (left, right) => (left.Distance, left.Id).CompareTo((right.Distance, right.Id)), static _ => NeighborBytes, reader.Budget);
+        QuerySort<Hit> top = reader.Budget.CreateSort<Hit>(Hit.ByDistance, query.Count);
+        long count = 0;
         foreach (Neighbor one in all)
         {
-            top.Add(one);
+            reader.Budget.Hold(count++ < query.Count ? NeighborBytes : 0);
+            top.Add(new Hit(one.Id, Score: 0, one.Distance));
         }
 
-        return top.ToList();
+        return [.. top.Drain().Select(static hit => new Neighbor(hit.Document, hit.Distance))];
     }
 }

@@ -1,14 +1,19 @@
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Hosting;
+using Marekvs.Abstractions.Records;
+using Marekvs.Abstractions.Services;
 
 namespace Marekvs.Modules.Search.Values;
 
-/// <summary>The time and memory of one query on one node. A cursor keeps it, and gets the time anew for each read.</summary>
-internal sealed class QueryBudget(TimeProvider time, TimeSpan timeout)
+/// <summary>The time, memory and scratch files of one query on one node. A cursor keeps it, and gets the time anew for each read.</summary>
+internal sealed class QueryBudget(TimeProvider time, IScratchSpace scratch, TimeSpan timeout) : IDisposable
 {
     private const int StepsPerCheck = 128;
+    private const int FileBufferBytes = 16 * 1024;
     private const int BytesPerCheck = 1024 * 1024;
 
+    private readonly List<Stream> _files = [];
+    private bool _isDisposed;
     private long _startedAt = time.GetTimestamp();
     private long _bytes;
     private long _grantedBytes = BytesPerCheck;
@@ -26,6 +31,9 @@ internal sealed class QueryBudget(TimeProvider time, TimeSpan timeout)
 
     /// <summary>The highest score of all matches.</summary>
     public double ScoreMax { get; set; }
+
+    /// <summary>What a sort or a table of groups holds before it uses a scratch file.</summary>
+    public long StageBytes { get; } = scratch.WorkingBytes / 2;
 
     public QueryBudget Restart(CancellationToken cancellation)
     {
@@ -51,6 +59,21 @@ internal sealed class QueryBudget(TimeProvider time, TimeSpan timeout)
         }
     }
 
+    /// <param name="order">Equal items come in any order.</param>
+    /// <param name="count">How many of the first items are kept.</param>
+    public QuerySort<T> CreateSort<T>(Comparison<T> order, long count = long.MaxValue)
+        where T : ISortItem<T> => new(this, new ExternalSort<T>(order, count, StageBytes, CreateFile));
+
+    /// <summary>Deletes the scratch files. Any thread may call it, also while the query runs.</summary>
+    public void Dispose()
+    {
+        lock (_files)
+        {
+            _isDisposed = true;
+            _files.ForEach(static file => file.Dispose());
+        }
+    }
+
     /// <summary>Counts memory that the query keeps, or with a negative number gives up.</summary>
     public void Hold(long bytes)
     {
@@ -63,6 +86,17 @@ internal sealed class QueryBudget(TimeProvider time, TimeSpan timeout)
             {
                 throw new QueryException("OOM the query needs too much memory; narrow it, or limit its results");
             }
+        }
+    }
+
+    /// <summary>The buffer is not disposed with the budget, so that closing a file never writes.</summary>
+    private BufferedStream CreateFile()
+    {
+        lock (_files)
+        {
+            ObjectDisposedException.ThrowIf(_isDisposed, this);
+            _files.Add(scratch.CreateFile());
+            return new BufferedStream(_files[^1], FileBufferBytes);
         }
     }
 }

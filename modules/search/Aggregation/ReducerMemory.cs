@@ -1,0 +1,88 @@
+using Marekvs.Abstractions.Crdt;
+using Marekvs.Abstractions.Records;
+using Marekvs.Modules.Search.Values;
+
+namespace Marekvs.Modules.Search.Aggregation;
+
+/// <summary>The memory of the groups that are reduced together. Reducers that need all their values share one external sort.</summary>
+internal sealed class ReducerMemory(QueryBudget budget) : IDisposable
+{
+    private readonly HashSet<Item> _recent = [];
+    private QuerySort<Item>? _values;
+    private IEnumerator<Item>? _sorted;
+    private bool _hasNext;
+    private long _heldBytes;
+    private long _recentBytes;
+    private int _lists;
+
+    /// <summary>Whether there is room for another group.</summary>
+    public bool HasRoom => _heldBytes < budget.StageBytes;
+
+    /// <inheritdoc cref="QueryBudget.Hold"/>
+    public void Hold(long bytes)
+    {
+        _heldBytes += bytes;
+        budget.Hold(bytes);
+    }
+
+    /// <returns>The number of a new list of values.</returns>
+    public int CreateList() => _lists++;
+
+    public void Add(int list, Value value) => (_values ??= budget.CreateSort<Item>(Item.Compare)).Add(new Item(list, value));
+
+    /// <summary>The same, but leaves out most repetitions.</summary>
+    public void AddUnlessRecent(int list, Value value)
+    {
+        if (!_recent.Add(new Item(list, value)))
+        {
+            return;
+        }
+
+        Add(list, value);
+        _recentBytes += value.Bytes;
+        if (_recentBytes > budget.StageBytes)
+        {
+            _recent.Clear();
+            _recentBytes = 0;
+        }
+    }
+
+    /// <summary>The values of a list in ascending order. Lists are read once, in the order of their creation.</summary>
+    public IEnumerable<Value> Read(int list)
+    {
+        if (_sorted is null)
+        {
+            _sorted = (_values?.Drain() ?? []).GetEnumerator();
+            _hasNext = _sorted.MoveNext();
+        }
+
+        for (; _hasNext && _sorted.Current.List <= list; _hasNext = _sorted.MoveNext())
+        {
+            if (_sorted.Current.List == list)
+            {
+                yield return _sorted.Current.Value;
+            }
+        }
+    }
+
+    public void Dispose()
+    {
+        _sorted?.Dispose();
+        Hold(-_heldBytes);
+    }
+
+    private readonly record struct Item(int List, Value Value) : ISortItem<Item>
+    {
+        public long Bytes => Value.Bytes;
+
+        public static int Compare(Item left, Item right) => left.List == right.List ? Value.Compare(left.Value, right.Value) : left.List.CompareTo(right.List);
+
+        public static Item Read(ref RecordReader reader) => new((int)reader.ReadUInt32(), Value.Read(ref reader));
+
+        public void Write(RecordWriter writer)
+        {
+            writer.WriteUInt32((uint)List);
+            Value.Write(writer);
+        }
+    }
+}
