@@ -87,14 +87,14 @@ internal static class TopKCommands
             return Reply.Error("WITHCOUNT keyword expected"u8);
         }
 
-        List<(byte[] Item, long Count)> listed = Existing(call, out Key key).List(key);
+        List<ListedItem> listed = Existing(call, out Key key).List(key);
         call.Writer.Array(listed.Count * (withCounts ? 2 : 1));
-        foreach ((byte[] item, long count) in listed)
+        foreach (ListedItem item in listed)
         {
-            call.Writer.Bulk(item);
+            call.Writer.Bulk(item.Read(key));
             if (withCounts)
             {
-                call.Writer.Integer(count);
+                call.Writer.Integer(item.Count);
             }
         }
 

@@ -47,21 +47,21 @@ internal static class TopKFormat
         writer.WriteString(key, settings.Grid.Cells * TopKPart.BucketBytes, (from, offset, part) => ReadBuckets(from, sketch, offset, part));
 
         // An ascending array is a heap. The empty item looks like an unused entry in this format, so it is left out.
-        List<(byte[] Item, long Count)> listed = sketch.List(key).FindAll(static entry => entry.Item.Length > 0);
-        (byte[] Item, long Count)[] entries = [.. Enumerable.Repeat((Array.Empty<byte>(), 0L), settings.K - listed.Count), .. listed.OrderBy(static entry => entry.Count)];
-        byte[] heap = new byte[entries.Length * EntryBytes];
-        for (int i = entries.Length - listed.Count; i < entries.Length; i++)
+        ListedItem[] listed = [.. sketch.List(key).Where(static item => item.Length > 0).OrderBy(static item => item.Count)];
+        int unused = settings.K - listed.Length;
+        byte[] heap = new byte[settings.K * EntryBytes];
+        for (int i = 0; i < listed.Length; i++)
         {
-            Span<byte> entry = heap.AsSpan(i * EntryBytes);
-            BinaryPrimitives.WriteUInt32LittleEndian(entry, TopKSketch.FingerprintOf(entries[i].Item));
-            BinaryPrimitives.WriteInt32LittleEndian(entry[sizeof(uint)..], entries[i].Item.Length);
-            BinaryPrimitives.WriteUInt32LittleEndian(entry[CountAt..], (uint)Math.Min(entries[i].Count, uint.MaxValue));
+            Span<byte> entry = heap.AsSpan((unused + i) * EntryBytes);
+            BinaryPrimitives.WriteUInt32LittleEndian(entry, TopKSketch.FingerprintOf(listed[i].Read(key)));
+            BinaryPrimitives.WriteInt32LittleEndian(entry[sizeof(uint)..], listed[i].Length);
+            BinaryPrimitives.WriteUInt32LittleEndian(entry[CountAt..], (uint)Math.Min(listed[i].Count, uint.MaxValue));
         }
 
         writer.WriteString(heap);
-        foreach ((byte[] item, _) in entries)
+        for (int i = 0; i < settings.K; i++)
         {
-            writer.WriteString([.. item, 0]);
+            writer.WriteString(i < unused ? [0] : [.. listed[i - unused].Read(key), 0]);
         }
     }
 

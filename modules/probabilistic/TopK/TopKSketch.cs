@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Security.Cryptography;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Records;
 using Marekvs.Modules.Probabilistic.Common;
@@ -16,7 +17,7 @@ internal sealed class TopKSketch(List<TopKPart> parts)
 
     private readonly PageBuffer _pages = new(Pages);
     private TopKPart? _own;
-    private HashSet<byte[]>? _listed;
+    private HashSet<Guid>? _listed;
 
     public static RecordKind Pages { get; } = SketchRecords.Pages(46, "top-k page", static (_, page) => page.Length <= Limits.TopKItemBytesMax + 1);
 
@@ -74,7 +75,7 @@ internal sealed class TopKSketch(List<TopKPart> parts)
 
     public bool IsListed(Key key, ReadOnlySpan<byte> item) => UsedParts is [TopKPart only]
         ? new TopKHeap(_pages, only).IndexOf(key, item, FingerprintOf(item)) >= 0
-        : (_listed ??= new HashSet<byte[]>(List(key).Select(static listed => listed.Item), BytesComparer.Instance)).Contains(item.ToArray());
+        : (_listed ??= [.. List(key).Select(static listed => listed.Hash)]).Contains(HashOf(item));
 
     /// <remarks>As in Redis, a listed item's buckets do not count once they have decayed below the lightest listed item.</remarks>
     public long Count(Key key, ReadOnlySpan<byte> item)
@@ -91,10 +92,10 @@ internal sealed class TopKSketch(List<TopKPart> parts)
     }
 
     /// <summary>The k heaviest of the items that any part lists, heaviest first. A part that does not list one contributes its buckets' estimate.</summary>
-    public List<(byte[] Item, long Count)> List(Key key)
+    public List<ListedItem> List(Key key)
     {
         List<TopKPart> used = UsedParts;
-        OrderedDictionary<byte[], uint?[]> candidates = new(BytesComparer.Instance);
+        OrderedDictionary<Guid, (ListedItem Item, uint?[] Counts)> candidates = [];
         foreach ((int index, TopKPart part) in used.Index())
         {
             var heap = new TopKHeap(_pages, part);
@@ -102,26 +103,28 @@ internal sealed class TopKSketch(List<TopKPart> parts)
             {
                 if (heap.Get(key, i) is { Count: > 0 } entry && heap.ItemOf(key, entry) is { } item)
                 {
-                    candidates.TryAdd(item, new uint?[used.Count]);
-                    candidates[item][index] = entry.Count;
+                    Guid hash = HashOf(item);
+                    candidates.TryAdd(hash, (new ListedItem(heap, entry, hash, item.Length), new uint?[used.Count]));
+                    candidates[hash].Counts[index] = entry.Count;
                 }
             }
         }
 
-        List<(byte[] Item, long Count)> listed = [];
-        foreach ((byte[] item, uint?[] counts) in candidates)
+        List<ListedItem> listed = [];
+        foreach ((ListedItem item, uint?[] counts) in candidates.Values)
         {
-            long sum = 0;
             for (int i = 0; i < counts.Length; i++)
             {
-                sum += counts[i] ?? Estimate(key, used[i], item);
+                item.Count += counts[i] ?? Estimate(key, used[i], item.Read(key));
             }
 
-            listed.Add((item, sum));
+            listed.Add(item);
         }
 
         return [.. listed.OrderByDescending(static entry => entry.Count).Take(Settings.K)];
     }
+
+    private static Guid HashOf(ReadOnlySpan<byte> item) => new(SHA256.HashData(item).AsSpan(0, 16));
 
     private uint Estimate(Key key, TopKPart part, ReadOnlySpan<byte> item)
     {
