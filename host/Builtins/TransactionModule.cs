@@ -90,7 +90,7 @@ internal sealed class TransactionModule : IModule
             unwatched.Add(call.Keyspace.StoredNameOf(call.Keyspace.OpenToRead(call.Args[i])));
         }
 
-        unwatched.ExceptWith(session.Transaction.Commands.Watches.Select(static watch => watch.Name));
+        unwatched.RemoveWhere(session.Transaction.Commands.IsWatching);
         var watches = new List<KeyWatch>();
         for (int i = 1; i < call.Args.Count; i++)
         {

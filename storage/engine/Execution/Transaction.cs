@@ -1,3 +1,4 @@
+using Marekvs.Abstractions;
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Records;
 using Marekvs.Abstractions.Resp;
@@ -19,6 +20,7 @@ public sealed class Transaction
     private readonly List<KeyWatch> _watches = [];
     private readonly List<ExpectedKey> _expected = [];
     private int _lastReplied;
+    private HashSet<byte[]>? _watchedNames;
 
     /// <summary>How many commands there are.</summary>
     public int Count => _steps.Count;
@@ -62,7 +64,15 @@ public sealed class Transaction
 
     /// <summary>Adds a key that must not change until the transaction runs.</summary>
     /// <param name="watch">The watch.</param>
-    public void Add(KeyWatch watch) => _watches.Add(watch);
+    public void Add(KeyWatch watch)
+    {
+        _watches.Add(watch);
+        (_watchedNames ??= new(BytesComparer.Instance)).Add(watch.Name);
+    }
+
+    /// <summary>Whether a key is among the <see cref="Watches"/>.</summary>
+    /// <param name="name">Its stored name.</param>
+    public bool IsWatching(byte[] name) => _watchedNames?.Contains(name) == true;
 
     /// <summary>Adds a key that is watched at another node.</summary>
     /// <param name="key">What it is there.</param>
@@ -82,6 +92,7 @@ public sealed class Transaction
     {
         _watches.ForEach(watch => watch.End());
         _watches.Clear();
+        _watchedNames = null;
     }
 
     /// <summary>The row of a command.</summary>
