@@ -21,7 +21,7 @@ internal sealed partial class Dataset(string name, int count, int width)
         new("small-json", 8000, 800), new("large-json", Repeats, 21_000),
         new("suggestions", 8000, 800), new("indexed", 3000, 2100),
         new("vectors", 8000, 800), new("sketches", Repeats, 21_000),
-        new("series", 400_000, 21_000),
+        new("series", 400_000, 21_000), new("groups", Repeats, 21_000),
     ];
 
     public string Name => name;
@@ -42,6 +42,7 @@ internal sealed partial class Dataset(string name, int count, int width)
     {
         "pending" => PendingCommands(),
         "many" => ManyCommands(),
+        "groups" => GroupCommands(),
         "small-json" or "large-json" => JsonCommands(),
         "suggestions" => Enumerable.Range(0, count).Select(
             number => Arguments($"FT.SUGADD words w{number:D6}{new string('x', 200)} {number} PAYLOAD #{number}")),
@@ -69,6 +70,12 @@ internal sealed partial class Dataset(string name, int count, int width)
         ]
         select Arguments(line.Replace("%", $"{number}", StringComparison.Ordinal));
 
+    /// <summary>A short stream whose groups exceed the bound together, and have all its entries pending.</summary>
+    private IEnumerable<string[]> GroupCommands() => Enumerable.Range(1, 3).Select(static number => $"XADD stream {number}-1 f v")
+        .Concat(Enumerable.Range(0, count).SelectMany(
+            static number => (string[])[$"XGROUP CREATE stream #{number} 0", $"XREADGROUP GROUP #{number} alice STREAMS stream >"]))
+        .Select(Arguments);
+
     /// <summary>Filters and sketches whose pages are nearly all in use.</summary>
     private IEnumerable<string[]> SketchCommands() => Enumerable.Range(0, count).SelectMany(number => (string[])
     [
@@ -77,11 +84,12 @@ internal sealed partial class Dataset(string name, int count, int width)
     ]).Prepend("BF.RESERVE bloom 0.01 4600000").Prepend("CF.RESERVE cuckoo 4000000").Prepend("CMS.INITBYDIM counts 6000 200")
         .Prepend($"TOPK.RESERVE top {count} 10000 2 0.9").Prepend("TDIGEST.CREATE digest").Select(Arguments);
 
-    /// <summary>Only a document, with a long array and a large object.</summary>
+    /// <summary>A document with a long array and a large object, and one with long member names.</summary>
     private IEnumerable<string[]> JsonCommands() => Enumerable.Range(0, count).SelectMany(number => (string[][])
     [
         ["JSON.ARRAPPEND", "doc", "list", $"\"{Pad($"#{number}")}\""], ["JSON.SET", "doc", $"map.m{number}", $"\"{Pad($"#{number}")}\""],
-    ]).Prepend(["JSON.SET", "doc", "$", """{"list":[],"map":{},"n":1,"b":true,"s":"a"}"""]);
+        ["JSON.SET", "names", $"['{Pad($"#{number}")}']", $"{number}"],
+    ]).Prepend(["JSON.SET", "names", "$", "{}"]).Prepend(["JSON.SET", "doc", "$", """{"list":[],"map":{},"n":1,"b":true,"s":"a"}"""]);
 
     /// <summary>A time series whose values do not compress, and many small ones whose labels exceed the bound only together.</summary>
     private IEnumerable<string[]> SeriesCommands() => Enumerable.Range(0, count).Chunk(1000)
