@@ -18,12 +18,13 @@ internal readonly ref struct GroupSequence
         _key = key;
         _held = [];
         long room = key.Call.WorkingBytes / 4;
-        for (ElementCursor walk = key.Scan(StreamRecords.Group); room > 0 && walk.MoveNext(); room -= GroupBytes + (2L * walk.Element.Length))
+        for (ElementCursor walk = key.Scan(StreamRecords.Group); room > 0 && walk.MoveNext();)
         {
             // None is found while its record is on disk only; the call runs again then.
             if (StreamGroup.Find(key, walk.Element.ToArray()) is { } group)
             {
                 _held.Add(group);
+                room -= GroupBytes + (2L * group.Name.Length);
             }
         }
 
@@ -34,10 +35,17 @@ internal readonly ref struct GroupSequence
 
     public Enumerator GetEnumerator() => new(this);
 
-    private StreamGroup? After(StreamGroup previous) =>
-        _hasMore && _key.Scan(StreamRecords.Group, [.. previous.Name, 0]) is var walk && walk.MoveNext()
-            ? StreamGroup.Find(_key, walk.Element.ToArray())
-            : null;
+    /// <remarks>In a sliced run, a peer may destroy a group that the walk has listed.</remarks>
+    private StreamGroup? After(StreamGroup previous)
+    {
+        StreamGroup? next = null;
+        for (ElementCursor? walk = _hasMore ? _key.Scan(StreamRecords.Group, [.. previous.Name, 0]) : null; next is null && walk?.MoveNext() == true;)
+        {
+            next = StreamGroup.Find(_key, walk.Element.ToArray());
+        }
+
+        return next;
+    }
 
     internal ref struct Enumerator(GroupSequence groups)
     {
