@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
@@ -29,7 +30,7 @@ internal sealed record SortEntry(byte[] Element, long Index) : ISortItem<SortEnt
         byte[] element = reader.ReadBytes(reader.ReadLength()).ToArray();
         return new SortEntry(element, reader.ReadInt64())
         {
-            Number = BitConverter.Int64BitsToDouble(reader.ReadInt64()),
+            Number = BinaryPrimitives.ReadDoubleLittleEndian(reader.ReadBytes(sizeof(double))),
             Text = reader.ReadByte() switch { NoText => null, TextIsElement => element, _ => reader.ReadRest().ToArray() },
         };
     }
@@ -39,7 +40,7 @@ internal sealed record SortEntry(byte[] Element, long Index) : ISortItem<SortEnt
         writer.WriteLength(Element.Length);
         writer.WriteBytes(Element);
         writer.WriteInt64(Index);
-        writer.WriteInt64(BitConverter.DoubleToInt64Bits(Number));
+        BinaryPrimitives.WriteDoubleLittleEndian(writer.Reserve(sizeof(double)), Number);
         writer.WriteByte(Text is null ? NoText : Text == Element ? TextIsElement : TextFollows);
         writer.WriteBytes(Text == Element ? [] : Text.AsSpan());
     }

@@ -35,7 +35,6 @@ internal static class RocksDbSettings
     /// <summary>A key that is read from disk costs a whole block. Larger ones would save a tenth of the disk.</summary>
     private const ulong BlockBytes = 4 * 1024;
 
-
     /// <summary>A filter partition, for about 1,600 keys. An index partition covers the same keys.</summary>
     private const int FilterPartitionBytes = 2048;
 
