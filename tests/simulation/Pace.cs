@@ -34,7 +34,7 @@ internal sealed class Pace(Random random, double widest = 10)
 
     public int Size(long usual) => (int)Math.Clamp(usual * Draw(), 1, int.MaxValue / 2);
 
-    public ReplicationOptions Vary(ReplicationOptions options) => options with
+    public ReplicationOptions Vary(ReplicationOptions options) => WithBeatsInTime(options with
     {
         BatchBytes = Size(options.BatchBytes),
         PaceMilliseconds = Time(options.PaceMilliseconds),
@@ -54,7 +54,7 @@ internal sealed class Pace(Random random, double widest = 10)
         ChunkBytes = Size(options.ChunkBytes),
         BulkWindowBytes = Size(options.BulkWindowBytes),
         EvictMilliseconds = Time(options.EvictMilliseconds),
-    };
+    });
 
     public OwnershipOptions Vary(OwnershipOptions options) => options with
     {
@@ -91,6 +91,10 @@ internal sealed class Pace(Random random, double widest = 10)
             SweepMilliseconds = Time(options.SweepMilliseconds),
         };
     }
+
+    /// <summary>If healthy peers timed out between two heartbeats, no write would ever count as applied everywhere.</summary>
+    private static ReplicationOptions WithBeatsInTime(ReplicationOptions options) =>
+        options.IdleBeatMilliseconds < options.EvictMilliseconds ? options : options with { IdleBeatMilliseconds = options.EvictMilliseconds / 2 };
 
     /// <summary>As likely smaller as larger.</summary>
     private double Draw() => Math.Pow(widest, (2 * random.NextDouble()) - 1);
