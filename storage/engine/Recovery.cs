@@ -22,6 +22,9 @@ internal sealed class Recovery(
     // The number of the last entry with a move.
     private long _lastMoved;
 
+    // The memory of the keys that the current entry has loaded. They stay until the next checkpoint.
+    private long _loadedBytes;
+
     /// <summary>Entries taken in.</summary>
     public long Entries { get; private set; }
 
@@ -42,6 +45,7 @@ internal sealed class Recovery(
     public void Apply(ReadOnlySpan<byte> entry, long at)
     {
         Entries++;
+        _loadedBytes = 0;
         Stamp stamp = JournalEntry.StampOf(entry);
         Origin origin = JournalEntry.OriginOf(entry);
         context.Clock.Observe(stamp);
@@ -204,7 +208,8 @@ internal sealed class Recovery(
         // Kept while it is taken in, for making room for it could drop it again.
         var supplies = new CallSupplies();
         byte[] name = record.Name.ToArray();
-        reader.Load(new ColdKey(hash, record.Partition, name), supplies);
+        var key = new ColdKey(hash, record.Partition, name);
+        _loadedBytes += reader.Load(_loadedBytes > Abstractions.Limits.WorkingBytes(data.Memory.BytesMax) ? key.HeadOnly() : key, supplies).AccountedCost;
         supplies.Release();
         return shard.Find(hash, name)!;
     }

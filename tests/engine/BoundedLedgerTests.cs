@@ -69,6 +69,21 @@ public sealed class BoundedLedgerTests : IAsyncDisposable
     }
 
     [TestMethod]
+    public async Task Sums_OfCollectionsLoadedWithoutTheirElements_LeaveNothingBehind()
+    {
+        Bound("allkeys-lru", keys: 0);
+        Run(20 * 400, i => $"HSET {{h}}{i % 20} field{i} {new string('x', 1 + (i % 70))}");
+        await TrimAsync();
+        Fill("{h}s", Keys);
+        await TrimAsync();
+
+        _runner.Connection.ReadsDirectly = true;
+        Run(20, i => $"DEL {{h}}{i}");
+
+        Assert.AreEqual(Keys * KeyBytes, DataBytes);
+    }
+
+    [TestMethod]
     [DataRow("allkeys-lru", "EX 1000")]
     [DataRow("allkeys-lfu", "EX 1000")]
     [DataRow("volatile-lru", "EX 1000")]

@@ -134,7 +134,7 @@ internal sealed class DirectReads(EngineCall call, KeyspaceData data, ColdReader
             return MakeRoom(copy.Cost).Keys[name] = copy;
         }
 
-        KeyEntry entry = reader.Load(new ColdKey(key.Hash, key.Partition, name) { SkipsValue = true }, supplies: null, mayEvict: false);
+        KeyEntry entry = reader.Load(new ColdKey(key.Hash, key.Partition, name).HeadOnly(), supplies: null, mayEvict: false);
         _loaded.Add(entry.Cost);
         return entry;
     }

@@ -35,10 +35,11 @@ internal sealed class PagedCursor : RecordCursor
     {
         (_call, _entry, _tag, _reverse) = (call, entry, tag, reverse);
 
-        // A command that removes many elements by name would adopt page after page, and never reach its limit.
+        // A command that removes many elements by name would adopt page after page, and never reach its limit. One that
+        // writes many keys would hold a page of each.
         _isAdopting = isFromEnd && (call.IsReading
             ? !call.Direct.IsActive && call.KindOf(tag) is { IsScannedOften: true }
-            : !(call.Slicing == Slicing.Elements && call.Direct.IsActive));
+            : !(call.Direct.IsActive && (call.Slicing == Slicing.Elements || entry.Elements!.IsSkipped)));
         _place = (bound, IsPassed: false);
     }
 

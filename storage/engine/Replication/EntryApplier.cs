@@ -211,7 +211,7 @@ internal sealed class EntryApplier(
     /// <returns>Whether joining may read more of the store than can be preloaded.</returns>
     private bool DeclareNeeds(in ReplicatedEntry entry)
     {
-        bool mayScan = false;
+        bool mayScan = Preload.IsFull;
         bool hasMoved = false;
         JournalEntry.RecordEnumerator records = entry.Records;
         while (records.MoveNext())
@@ -225,7 +225,7 @@ internal sealed class EntryApplier(
                 continue;
             }
 
-            KeyEntry? key = Preload.NeedKey(records.Partition, records.Name);
+            KeyEntry? key = Preload.NeedKey(records.Partition, records.Name, isOptional: entry.Count > 1 && ReplacesKey(records));
             if (records.Tag == RenameRecord.Tag)
             {
                 Preload.NeedKey(records.Partition, records.Element);
@@ -258,6 +258,22 @@ internal sealed class EntryApplier(
         return mayScan;
     }
 
+    /// <summary>Whether a record deletes or overwrites its key, whose old content then need not stay in memory.</summary>
+    private bool ReplacesKey(in JournalEntry.RecordEnumerator record) => record.Tag == JournalEntry.ClearTag || (record.Tag == data.Types.Single?.Kind.Tag &&
+        (CellCodec.TryReadSimple(record.Delta, out _, out _, out _) || (!CellCodec.IsPatch(record.Delta) && CellCodec.Read(record.Delta).Dots.Count > 0)));
+
+    /// <summary>Loads a key that <see cref="Preload"/> had no room for, after freeing the old content of the earlier ones. The locks stay held,
+    /// so clients still see the entry as one change.</summary>
+    private void LoadLeftOut(in JournalEntry.RecordEnumerator record, ushort writer)
+    {
+        ulong hash = data.HashOf(record.Partition, record.Name);
+        if (data.ShardOf(record.Partition).IsCold(hash, record.Name))
+        {
+            changes.Conclude(_joins.Effects, ChangeCause.Peer, writer: writer, mayEvict: false);
+            reader.Load(new ColdKey(hash, record.Partition, record.Name.ToArray()).HeadOnly(), supplies: null, mayEvict: false);
+        }
+    }
+
     private void Join(in ReplicatedEntry entry)
     {
         var dot = new Dot(entry.Stamp, entry.Origin);
@@ -273,6 +289,11 @@ internal sealed class EntryApplier(
             else if (!context.IsApplied(records.Partition, dot) ||
                 context.Faults.HasFlag(ReplicationFault.ApplyTwice))
             {
+                if (Preload.IsFull)
+                {
+                    LoadLeftOut(records, entry.Origin.Node);
+                }
+
                 _joins.Mention(records, dot, isOpen: entry.Stamp > entry.Closed);
                 KeyEntry key = data.Resident.GetOrAdd(records.Partition, records.Name);
                 if (records.Tag == RenameRecord.Tag)

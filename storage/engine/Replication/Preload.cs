@@ -13,15 +13,15 @@ internal sealed class Preload(KeyspaceData data, ColdReader reader)
     private const int PageLoadsMax = 4;
 
     private readonly KeyRange _reads = new(data, reader);
-    private readonly List<ColdKey> _keys = [];
+    private readonly List<(ColdKey Key, bool IsOptional)> _keys = [];
     private readonly List<ColdElement> _elements = [];
     private readonly List<ElementPageRequest> _ranges = [];
     private readonly List<ColdValue> _values = [];
     private readonly List<StoredRange> _loaded = [];
-    private readonly List<DeleteScan> _deletes = [];
+    private readonly OrderedDictionary<KeyEntry, DeleteScan> _deletes = [];
     private CallSupplies? _supplies;
 
-    public bool IsComplete => _keys.Count + _elements.Count + _ranges.Count + _values.Count == 0 && _deletes is not [.., { IsRead: false }];
+    public bool IsComplete => _keys.Count + _elements.Count + _ranges.Count + _values.Count == 0 && (_deletes.Count == 0 || _deletes.GetAt(_deletes.Count - 1).Value.IsRead);
 
     /// <summary>How often <see cref="Load"/> was called for this operation.</summary>
     public int Loads { get; private set; }
@@ -29,20 +29,23 @@ internal sealed class Preload(KeyspaceData data, ColdReader reader)
     /// <summary>About how much memory the loaded data takes.</summary>
     public long LoadedBytes { get; private set; }
 
+    /// <summary>Whether the working memory is used up. Of further keys only the heads are loaded, and optional keys not at all.</summary>
+    public bool IsFull { get; private set; }
+
     /// <summary>The scans that the last <see cref="Load"/> has made.</summary>
     public IReadOnlyList<DeleteScan> NewScans { get; private set; } = [];
 
     private CallSupplies Supplies => _supplies ??= new CallSupplies();
 
     /// <returns>The key, or null if it is absent or has to be loaded.</returns>
-    public KeyEntry? NeedKey(ushort partition, ReadOnlySpan<byte> name)
+    public KeyEntry? NeedKey(ushort partition, ReadOnlySpan<byte> name, bool isOptional = false)
     {
         (Shard shard, ulong hash) = (data.ShardOf(partition), data.HashOf(partition, name));
         KeyEntry? entry = shard.Find(hash, name);
         bool isMissing = entry is null ? shard.MayHaveCold(hash) : data.Unswept.IsStale(entry);
-        if (isMissing && !(_keys is [.., var last] && name.SequenceEqual(last.Name)))
+        if (isMissing && !(isOptional && IsFull) && !(_keys is [.., var last] && name.SequenceEqual(last.Key.Name)))
         {
-            _keys.Add(new ColdKey(hash, partition, name.ToArray()));
+            _keys.Add((new ColdKey(hash, partition, name.ToArray()), isOptional));
         }
 
         return isMissing ? null : entry;
@@ -133,22 +136,24 @@ internal sealed class Preload(KeyspaceData data, ColdReader reader)
     /// <summary>Needs the stored elements of a paged collection that survive a delete.</summary>
     public void NeedSurvivors(KeyEntry entry, VersionVector delete)
     {
-        if (!_deletes.Exists(scan => scan.Entry == entry))
+        if (!_deletes.ContainsKey(entry))
         {
-            _deletes.Add(new DeleteScan(PinRange(entry, from: [], to: null, bytesMax: 0), delete));
+            _deletes.Add(entry, new DeleteScan(PinRange(entry, from: [], to: null, bytesMax: 0), delete));
         }
     }
 
     /// <returns>The result of <see cref="NeedSurvivors"/>, if it still holds.</returns>
-    public DeleteScan? FindSurvivors(KeyEntry entry, VersionVector delete) => _deletes.Find(scan => scan.AppliesTo(entry, delete));
+    public DeleteScan? FindSurvivors(KeyEntry entry, VersionVector delete) =>
+        _deletes.TryGetValue(entry, out DeleteScan? scan) && scan.AppliesTo(entry, delete) ? scan : null;
 
     /// <summary>Reads what is missing; no lock is held.</summary>
     /// <exception cref="Abstractions.Storage.StorageException">The store failed.</exception>
     public void Load()
     {
-        foreach (ColdKey key in _keys)
+        foreach ((ColdKey key, bool isOptional) in _keys)
         {
-            LoadedBytes += reader.Load(key, Supplies).AccountedCost;
+            IsFull |= LoadedBytes > Abstractions.Limits.WorkingBytes(data.Memory.BytesMax);
+            LoadedBytes += IsFull && isOptional ? 0 : reader.Load(IsFull ? key.HeadOnly() : key, Supplies).AccountedCost;
         }
 
         LoadedBytes += reader.LoadElements([.. _elements], mayEvict: true);
@@ -164,7 +169,7 @@ internal sealed class Preload(KeyspaceData data, ColdReader reader)
             LoadedBytes += _loaded[^1].Bytes;
         }
 
-        NewScans = _deletes.Count == 0 ? Array.Empty<DeleteScan>() : _deletes.FindAll(static scan => !scan.IsRead);
+        NewScans = _deletes.Count == 0 ? Array.Empty<DeleteScan>() : [.. _deletes.Values.Where(static scan => !scan.IsRead)];
         foreach (DeleteScan scan in NewScans)
         {
             scan.Read(_reads, data);
@@ -185,7 +190,7 @@ internal sealed class Preload(KeyspaceData data, ColdReader reader)
         _loaded.Clear();
         _deletes.Clear();
         _supplies?.Release();
-        (_supplies, Loads, LoadedBytes, NewScans) = (null, 0, 0, []);
+        (_supplies, Loads, LoadedBytes, NewScans, IsFull) = (null, 0, 0, [], false);
         ClearNeeds();
     }
 

@@ -214,6 +214,9 @@ internal sealed class ColdReader : IDisposable
             }
 
             KeyEntry entry = Keys.Read(key);
+
+            // The ledger's sums have the size of the whole collection.
+            KeyEntry? whole = _data.Ledger is not null && entry.Elements is { IsSkipped: true } ? Keys.Read(key with { SkipsElements = false }) : null;
             lock (shard.Lock)
             {
                 if (shard.StoreVersion != epoch || shard.Find(key.Hash, key.Name) is not null)
@@ -227,6 +230,11 @@ internal sealed class ColdReader : IDisposable
                 {
                     entry = new KeyEntry(key.Name, key.Hash, key.Partition);
                 }
+                else if (whole is not null)
+                {
+                    _data.Ledger?.Relist(whole);
+                }
+
 
                 supplies?.Pin(entry);
                 _data.Resident.Admit(shard, entry, mayEvict);

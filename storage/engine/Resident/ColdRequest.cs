@@ -22,6 +22,12 @@ internal readonly record struct ColdKey(ulong Hash, ushort Partition, byte[] Nam
 {
     /// <summary>Whether a paged value stays on disk even if it is short enough to be loaded with its key.</summary>
     public bool SkipsValue { get; init; }
+
+    /// <summary>Whether a collection is paged even if it is small enough to be loaded with its key.</summary>
+    public bool SkipsElements { get; init; }
+
+    /// <summary>The same key, for a write that has to hold very many.</summary>
+    public ColdKey HeadOnly() => this with { SkipsValue = true, SkipsElements = true };
 }
 
 /// <summary>A run of head rows a call needs from the store.</summary>

@@ -60,6 +60,9 @@ internal sealed class Collection(KeyTypeCatalog types, ElementTree? tree = null)
     /// <summary>Whether the store may have elements that the tree has not.</summary>
     public bool IsPaged { get; private set; }
 
+    /// <summary>Whether it is paged only because of <see cref="ColdKey.SkipsElements"/>.</summary>
+    public bool IsSkipped { get => field && IsPaged; private init; }
+
     /// <summary>How many visible elements lie where, once the collection is paged.</summary>
     public CollectionRuns Runs => _runs ??= new CollectionRuns();
 
@@ -202,11 +205,12 @@ internal sealed class Collection(KeyTypeCatalog types, ElementTree? tree = null)
     public ref readonly ElementCounts Counts => ref _visible;
 
     /// <summary>A collection of which nothing is in memory yet.</summary>
-    public static Collection Paged(KeyTypeCatalog types, in CollectionRow row)
+    public static Collection Paged(KeyTypeCatalog types, in CollectionRow row, bool isSkipped = false)
     {
         var paged = new Collection(types)
         {
             IsPaged = true,
+            IsSkipped = isSkipped,
             _pagedBytes = row.PayloadBytes,
             DigestSum = row.DigestSum,
             HasCounters = row.HasCounters,

@@ -15,6 +15,9 @@ internal sealed class KeyReader(KeyspaceData data, IStore store, ElementReader e
     /// <summary>Attempts to read a large value that checkpoints keep removing and writing again.</summary>
     private const int AttemptsMax = 8;
 
+    /// <summary>A smaller collection takes no more memory than one in its head row can.</summary>
+    private const int SkippedBytesMin = 2 * Limits.BundleBytesMax;
+
     private readonly ConcurrentQueue<RecordWriter> _sparePages = [];
 
     /// <summary>The key of the head row.</summary>
@@ -31,7 +34,7 @@ internal sealed class KeyReader(KeyspaceData data, IStore store, ElementReader e
     public KeyEntry Decode(in ColdKey key, ReadOnlySpan<byte> row)
     {
         var entry = new KeyEntry(key.Name, key.Hash, key.Partition);
-        for (int attempt = 1; !row.IsEmpty && !TryFill(entry, HeadRow.Read(row), key.SkipsValue); attempt++)
+        for (int attempt = 1; !row.IsEmpty && !TryFill(entry, HeadRow.Read(row), key); attempt++)
         {
             row = attempt < AttemptsMax ? store.Get(RowKey(key)) : throw new RecordFormatException("the row of a large value is missing");
         }
@@ -136,7 +139,7 @@ internal sealed class KeyReader(KeyspaceData data, IStore store, ElementReader e
     }
 
     /// <returns>False if its large value is gone.</returns>
-    private bool TryFill(KeyEntry entry, in HeadRow head, bool skipsValue)
+    private bool TryFill(KeyEntry entry, in HeadRow head, in ColdKey key)
     {
         ReadOnlySpan<byte> value = head.HasLargeValue ? store.Get(StorageKeys.LargeValue(entry.Hash, entry.Name)) : head.Value;
         if (head.HasLargeValue && value.IsEmpty)
@@ -151,13 +154,13 @@ internal sealed class KeyReader(KeyspaceData data, IStore store, ElementReader e
         else
         {
             data.ValuePages.Open(entry, value, StoredValue.ReadAll(head.PagedValues, entry.Hash), data.Unswept.LatestFlush);
-            entry.Value = skipsValue || entry.Value.PagedBytes > Limits.LoadedValueBytesMax ? entry.Value : entry.Value.Load();
+            entry.Value = key.SkipsValue || entry.Value.PagedBytes > Limits.LoadedValueBytesMax ? entry.Value : entry.Value.Load();
         }
 
         entry.HasLargeValueRow = head.HasLargeValue;
         if (head.HasCollection)
         {
-            ReadCollection(entry, head);
+            ReadCollection(entry, head, key.SkipsElements);
         }
 
         // Content that was hidden when the row was written is visible now, but is counted only from the key's next change on.
@@ -166,7 +169,7 @@ internal sealed class KeyReader(KeyspaceData data, IStore store, ElementReader e
         return true;
     }
 
-    private void ReadCollection(KeyEntry entry, in HeadRow head)
+    private void ReadCollection(KeyEntry entry, in HeadRow head, bool skipsElements)
     {
         RecordState register = head.Register.IsEmpty ? default : RecordState.Read(head.Register);
         if (head.ObjectId == 0)
@@ -185,9 +188,11 @@ internal sealed class KeyReader(KeyspaceData data, IStore store, ElementReader e
             return entry.Elements = elements;
         }
 
-        if (data.NeedsPaging(summary.Elements, summary.PayloadBytes) || !TryReadElements(entry, attach(new Collection(data.Types))))
+        bool isLarge = data.NeedsPaging(summary.Elements, summary.PayloadBytes);
+        bool isSkipped = skipsElements && !isLarge && summary.PayloadBytes > SkippedBytesMin;
+        if (isLarge || isSkipped || !TryReadElements(entry, attach(new Collection(data.Types))))
         {
-            ReadRuns(entry, attach(Collection.Paged(data.Types, summary)));
+            ReadRuns(entry, attach(Collection.Paged(data.Types, summary, isSkipped)));
         }
     }
 

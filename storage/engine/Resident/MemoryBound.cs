@@ -225,7 +225,8 @@ internal sealed class MemoryBound(KeyspaceData data, long bytesMax)
             shard.Account(entry);
         }
 
-        if (entry.IsUsed)
+        // A skipped collection is faster once it has been loaded again, whole.
+        if (entry is { IsUsed: true, Elements: not { IsSkipped: true } })
         {
             entry.IsUsed = false;
         }
