@@ -13,7 +13,8 @@ public enum Slicing
     Replacement,
 
     /// <summary>When the old values of the elements that it names exceed the working memory. It only puts and removes elements and sets their
-    /// deadlines. Those writes return their results, and lookups and counts see them. Scans skip removed elements; ranks ignore all writes.</summary>
+    /// deadlines. Those writes return their results, and lookups and counts see them. Scans skip removed elements; ranks ignore all writes.
+    /// That also holds if its handler asks for the slices.</summary>
     Elements,
 
     /// <summary>When it removes a long range of its only key, and no range tombstone can be written. Its reads are atomic, and

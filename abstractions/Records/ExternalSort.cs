@@ -10,7 +10,7 @@ namespace Marekvs.Abstractions.Records;
 public sealed class ExternalSort<T>(Comparison<T> order, long wanted, long bytesMax, Func<Stream> createFile) : IDisposable
     where T : ISortItem<T>
 {
-    private readonly List<T> _items = [];
+    private List<T> _items = [];
     private SortedRuns<T>? _runs;
     private bool _isTrimmed;
     private T? _lastWanted;
@@ -55,8 +55,12 @@ public sealed class ExternalSort<T>(Comparison<T> order, long wanted, long bytes
         return _runs.Merge(order, wanted, bytesMax);
     }
 
-    /// <summary>Deletes the scratch file.</summary>
-    public void Dispose() => _runs?.Dispose();
+    /// <summary>Releases the items and deletes the scratch file.</summary>
+    public void Dispose()
+    {
+        _items = [];
+        _runs?.Dispose();
+    }
 
     private void Spill()
     {

@@ -140,7 +140,8 @@ public abstract class KeyspaceCall
     /// <remarks>In that run, reads never miss and do not see the command's own writes. Writes go to a redo file, which is applied in
     /// bounded journal entries after the handler returns; their return values are meaningless. Peers may change a key between two
     /// reads, and a delete spares what they write after it, so delete a destination before reading the sources. After a crash the
-    /// file is applied again, so increment only an element that the command has put or removed.</remarks>
+    /// file is applied again, so increment only an element that the command has put or removed. Its scratch files are deleted
+    /// when the handler returns.</remarks>
     /// <returns>True if the handler must return at once; its reply is ignored. False in a transaction, in a script, and in the
     /// sliced run itself.</returns>
     public virtual bool TryRunInSlices() => false;
