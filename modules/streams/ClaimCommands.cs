@@ -28,7 +28,12 @@ internal static class ClaimCommands
             return error;
         }
 
-        if (options.LastId > group!.LastId)
+        if (PendingNames.TryDefer(call.Keyspace, options.Ids, group!.Name.Length + call.Args[3].Length))
+        {
+            return Reply.None;
+        }
+
+        if (options.LastId > group.LastId)
         {
             // As XGROUP SETID does: a cursor would pass the entries of one origin only.
             StreamGroup.Set(stream.Key, group.Name, options.LastId, group.EntriesRead);
@@ -229,7 +234,7 @@ internal static class ClaimCommands
         while (walk.MoveNext() && group.IsPending(walk))
         {
             StreamId id = StreamRecords.PendingId(walk.Element);
-            if (looks-- == 0 || found.Count == count)
+            if (looks-- == 0 || found.Count >= count)
             {
                 next = id;
                 break;
@@ -239,6 +244,8 @@ internal static class ClaimCommands
             if (!exists || PendingEntry.Decode(walk.Value.Payload).IsIdleFor(minIdle, call.Now))
             {
                 found.Add(walk.Element.ToArray());
+                int consumerBytes = Math.Max(call.Args[3].Length, PendingEntry.ConsumerIn(walk.Value.Payload).Length);
+                count = Math.Min(count, PendingNames.RecordsMax(call.Keyspace, group.Name.Length + consumerBytes));
             }
         }
 

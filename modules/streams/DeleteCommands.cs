@@ -43,11 +43,22 @@ internal static class DeleteCommands
             return StreamErrors.InvalidId;
         }
 
+        if (PendingNames.TryDefer(call.Keyspace, ids.Length, group?.Name.Length ?? 0))
+        {
+            return Reply.None;
+        }
+
         var references = new EntryReferences(call.Keyspace, stream.Key, options.Policy ?? ReferencePolicy.Keep);
         long before = stream.Length;
+        var meter = new WriteMeter(call.Keyspace);
+        Predicate<int> tryAdd = bytes => meter.TryAdd(bytes);
         foreach (StreamId id in ids)
         {
-            call.Writer.Integer(Remove(call, stream, group, references, id));
+            call.Writer.Integer(Remove(call, stream, group, references, id, tryAdd));
+            if (meter.IsDeferred)
+            {
+                return Reply.None;
+            }
         }
 
         if (stream.Length < before)
@@ -59,7 +70,7 @@ internal static class DeleteCommands
     }
 
     private static long Remove(
-        in CommandCall call, StreamKey stream, StreamGroup? acknowledging, EntryReferences references, StreamId id)
+        in CommandCall call, StreamKey stream, StreamGroup? acknowledging, EntryReferences references, StreamId id, Predicate<int> tryAdd)
     {
         if (acknowledging?.Acknowledge(call.Keyspace, stream.Key, id) == false)
         {
@@ -71,7 +82,7 @@ internal static class DeleteCommands
             return StillNeeded;
         }
 
-        references.Drop(id);
+        references.Drop(id, tryAdd);
         return stream.Remove([id]) > 0 || acknowledging is not null ? Deleted : NoEntry;
     }
 

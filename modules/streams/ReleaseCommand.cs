@@ -19,10 +19,15 @@ internal static class ReleaseCommand
             return StreamErrors.InvalidId;
         }
 
+        if (PendingNames.TryDefer(call.Keyspace, ids.Length, group!.Name.Length))
+        {
+            return Reply.None;
+        }
+
         long released = 0;
         foreach (StreamId id in ids)
         {
-            List<byte[]> names = group!.PendingWith(stream.Key, id);
+            List<byte[]> names = group.PendingWith(stream.Key, id);
             if (names.Count == 0 && options.Forces)
             {
                 names = group.PendingNamesOf(stream.Key, id);

@@ -69,6 +69,60 @@ public sealed class SmallBudgetTests
         }
     }
 
+    [TestMethod]
+    public async Task PendingEntries_WithLongNames_MatchThoseInMemory()
+    {
+        (string group, string consumer) = (new('g', 1500), new('c', 1500));
+        static string ids(int step) => string.Join(' ', Enumerable.Range(0, 300).Select(i => $"{1 + (i * step % 280)}-1"));
+        string[] commands =
+        [
+            $"XCLAIM s {group} {consumer} 0 {ids(1)} FORCE LASTID 200-1", $"XNACK s {group} FAIL IDS 300 {ids(2)}",
+            $"XCLAIM s {group} other 10 {ids(279)} RETRYCOUNT 7", $"XACK s {group} {ids(4)}", $"XACKDEL s {group} DELREF IDS 300 {ids(7)}",
+            $"XCLAIM s {group} {consumer} 0 {ids(3)} JUSTID", $"XACK s {group} {ids(279)}",
+        ];
+
+        await AssertSameAsync(
+        [
+            .. Enumerable.Range(1, 270).Select(static i => $"XADD s {i}-1 f v"), $"XGROUP CREATE s {group} 0",
+            .. commands.SelectMany(static command => (string[])[command, "XINFO STREAM s FULL COUNT 0"]),
+        ]);
+    }
+
+    [TestMethod]
+    [DataRow("XREADGROUP GROUP g # CLAIM 10 STREAMS s >", "#")]
+    [DataRow("XREADGROUP GROUP g new CLAIM 10 STREAMS s >", "new")]
+    [DataRow("XAUTOCLAIM s g new 10 0", "new")]
+    public async Task Delivery_WithALongConsumerName_TakesSeveralCalls(string command, string consumer)
+    {
+        await using KeyspaceRunner runner = ModuleSet.Open(Small);
+        string run(string line) => runner.Run(line.Replace("#", new string('c', 3000), StringComparison.Ordinal));
+        run("XGROUP CREATE s g 0 MKSTREAM");
+        for (int i = 1; i <= 25; i++)
+        {
+            run($"XADD s {i}-1 f v");
+            run("XREADGROUP GROUP g old# STREAMS s >");
+        }
+
+        runner.Advance(10);
+        foreach (int claimed in (int[])[10, 20, 25])
+        {
+            run(command);
+            Assert.StartsWith($"*{claimed}\r\n", run($"XPENDING s g - + 99 {consumer}"));
+        }
+    }
+
+    /// <summary>Each item occurs twice, so spilled pages are read back. The script cannot run in slices.</summary>
+    [TestMethod]
+    [DataRow("BF.RESERVE k 0.01 1000000", "BF.MADD k", "")]
+    [DataRow("CF.RESERVE k 100000", "CF.INSERT k ITEMS", "")]
+    [DataRow("CMS.INITBYDIM k 50000 4", "CMS.INCRBY k", " 2")]
+    [DataRow("TOPK.RESERVE k 20 50000 4 1", "TOPK.ADD k", "")]
+    public Task Sketch_AfterALargeBatch_MatchesOneInMemory(string create, string add, string suffix)
+    {
+        string command = $"{add} {string.Join(' ', Enumerable.Range(0, 2000).Select(i => $"{i % 1000}{suffix}"))}";
+        return AssertSameAsync([create, command, "DUMP k", "DEL k", create, $"EVAL \"return redis.call(unpack(ARGV))\" 1 k {command}", "DUMP k"]);
+    }
+
     /// <summary>The keys are combined in groups, over several passes. The scores would show any change in the order of additions.</summary>
     [TestMethod]
     public async Task SetOperations_OnManyKeys_MatchThoseInMemory()
@@ -197,6 +251,20 @@ public sealed class SmallBudgetTests
         await (withinCheckpoint ? runner.Keyspace.CheckpointAsync() : Task.CompletedTask);
         await runner.CrashAsync(withinCheckpoint);
         Assert.AreEqual("*2\r\n$1\r\n1\r\n$1\r\n2\r\n", runner.Run("HGETALL h"));
+    }
+
+    private static async Task AssertSameAsync(string[] commands)
+    {
+        await using KeyspaceRunner small = ModuleSet.Open(Small);
+        await using KeyspaceRunner large = ModuleSet.Open();
+        foreach ((int index, string command) in commands.Index())
+        {
+            string expected = large.Run(command);
+            Assert.DoesNotStartWith("-", expected);
+            Assert.IsTrue(expected == small.Run(command), $"command {index}");
+        }
+
+        Assert.IsGreaterThan(large.Keyspace.Statistics.JournalEntries, small.Keyspace.Statistics.JournalEntries, "Some command runs in slices.");
     }
 
     private static void Fill(KeyspaceRunner runner)

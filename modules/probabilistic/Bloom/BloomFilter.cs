@@ -73,6 +73,7 @@ internal sealed class BloomFilter
 
     public BloomOutcome Add(Key key, ReadOnlySpan<byte> item)
     {
+        _pages.MakeRoom(key);
         if (Find(key, item) is { } holder)
         {
             if (!key.Call.IsAlone)

@@ -6,8 +6,12 @@ namespace Marekvs.Modules.Probabilistic.Common;
 /// <summary>The pages of one key as a command sees them. It collects the changed ones, so that each is journaled once.</summary>
 internal sealed class PageBuffer(RecordKind kind)
 {
+    /// <summary>A page's array and its slot in the dictionary.</summary>
+    private const int PageOverhead = 64;
+
     private readonly byte[] _name = new byte[SketchRecords.PageNameBytes];
     private Dictionary<(ulong Array, long Index), byte[]>? _changed;
+    private ScratchMap? _spilled;
     private long _bytes;
 
     /// <summary>A number in a page, which may end before it or within it.</summary>
@@ -51,6 +55,27 @@ internal sealed class PageBuffer(RecordKind kind)
         _bytes += page.Length;
     }
 
+    /// <summary>Bounds the memory of the changed pages. To be called before each item of a command, while no page is being edited.</summary>
+    /// <exception cref="SketchException">The handler runs again in slices, so this error is never sent.</exception>
+    public void MakeRoom(Key key)
+    {
+        if (_changed is null || _bytes + ((long)PageOverhead * _changed.Count) < key.Call.WorkingBytes / 2)
+        {
+            return;
+        }
+
+        if (key.Call.IsSliced)
+        {
+            // Such a run does not read its own writes.
+            _spilled ??= new ScratchMap(key.Call.WorkingBytes / 2, key.Call.CreateScratchFile);
+            MoveChanged(key);
+        }
+        else if (!TryFlush(key))
+        {
+            throw new SketchException("ERR the command runs again in slices");
+        }
+    }
+
     /// <returns>False if the pages exceed the working memory: the handler must return, and runs again in slices.</returns>
     public bool TryFlush(Key key)
     {
@@ -65,6 +90,15 @@ internal sealed class PageBuffer(RecordKind kind)
 
     public void Flush(Key key)
     {
+        MoveChanged(key);
+        foreach ((byte[] name, byte[] page) in _spilled?.Entries ?? [])
+        {
+            key.Put(kind, name, page);
+        }
+    }
+
+    private void MoveChanged(Key key)
+    {
         if (_changed is null)
         {
             return;
@@ -72,13 +106,17 @@ internal sealed class PageBuffer(RecordKind kind)
 
         foreach (((ulong array, long index), byte[] page) in _changed)
         {
-            key.Put(kind, SketchRecords.WritePageName(_name, array, index), SketchRecords.Trim(page));
+            ReadOnlySpan<byte> name = SketchRecords.WritePageName(_name, array, index);
+            _ = _spilled?.Put(name, SketchRecords.Trim(page)) ?? key.Put(kind, name, SketchRecords.Trim(page));
         }
 
         _changed.Clear();
         _bytes = 0;
     }
 
-    private ReadOnlySpan<byte> ReadStored(Key key, ulong array, long index) =>
-        key.TryGet(kind, SketchRecords.WritePageName(_name, array, index), out ElementValue stored) ? stored.Payload : default;
+    private ReadOnlySpan<byte> ReadStored(Key key, ulong array, long index)
+    {
+        ReadOnlySpan<byte> name = SketchRecords.WritePageName(_name, array, index);
+        return _spilled?.Find(name) is { } page ? page : key.TryGet(kind, name, out ElementValue stored) ? stored.Payload : default;
+    }
 }

@@ -62,6 +62,7 @@ internal sealed class CountMinSketch(List<CountMinPart> parts)
 
     public void Increment(Key key, ReadOnlySpan<byte> item, long amount)
     {
+        _pages.MakeRoom(key);
         CountMinPart own = Own(key);
         for (int row = 0; row < own.Grid.Depth; row++)
         {

@@ -69,6 +69,7 @@ internal sealed class CuckooFilter(List<CuckooPart> parts)
 
     public CuckooOutcome Insert(Key key, ReadOnlySpan<byte> item)
     {
+        _pages.MakeRoom(key);
         (CuckooSlot entry, ulong hash) = CuckooSlot.Of(item);
         CuckooPart own = Own(key);
         while (!TryPlace(key, own, entry, hash) && !TryRelocate(key, own, entry, hash))

@@ -41,6 +41,7 @@ internal sealed class TopKSketch(List<TopKPart> parts)
     /// <returns>The item that it has expelled from this node's list.</returns>
     public byte[]? Add(Key key, ReadOnlySpan<byte> item, uint increment)
     {
+        _pages.MakeRoom(key);
         TopKPart own = _own ??= OwnedPart.Own(key, parts, Model);
         (uint fingerprint, uint estimate) = (FingerprintOf(item), 0);
         for (int row = 0; row < own.Settings.Grid.Depth; row++)

@@ -472,7 +472,7 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
 
     public override bool TryRunInSlices()
     {
-        Slicing = Slicing.None;
+        Slicing = Slicing == Slicing.Elements ? Slicing : Slicing.None;
         return Reservations.WantsSlices = !_runsCommands;
     }
 

@@ -273,9 +273,16 @@ internal sealed class SlicedCommand(SliceServices services, Reservation reservat
         };
         call.Database = request.Database;
         var session = new NodeSession { Database = request.Database, State = request.State };
-        Reply reply = request.Command.Run(new CommandCall(request.Command, request.Args.Value, call, _reply, session, CallRetry.None));
-        _reply.Write(reply);
-        return new HandlerRun(call, redo, reply.IsError ? reply.Payload.ToArray() : null);
+        try
+        {
+            Reply reply = request.Command.Run(new CommandCall(request.Command, request.Args.Value, call, _reply, session, CallRetry.None));
+            _reply.Write(reply);
+            return new HandlerRun(call, redo, reply.IsError ? reply.Payload.ToArray() : null);
+        }
+        finally
+        {
+            call.DeleteScratchFiles();
+        }
     }
 
     private void Commit(RedoFile file)

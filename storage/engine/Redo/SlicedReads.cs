@@ -13,6 +13,7 @@ internal sealed class KeyVanishedException : Exception;
 internal abstract class SlicedReads(SliceServices services, SliceRunner slices, int[] spaces, Random random) : KeyspaceCall
 {
     private readonly Moment _moment = services.Context.Times.Read();
+    private readonly List<Stream> _scratchFiles = [];
 
     public override bool IsSliced => true;
 
@@ -55,7 +56,15 @@ internal abstract class SlicedReads(SliceServices services, SliceRunner slices, 
 
     public override long WorkingBytes => Limits.WorkingBytes(Services.Data.Memory.BytesMax);
 
-    public override Stream CreateScratchFile() => Services.Data.Scratch!.Create();
+    public override Stream CreateScratchFile()
+    {
+        _scratchFiles.RemoveAll(static file => !file.CanRead);
+        _scratchFiles.Add(Services.Data.Scratch!.CreateUnbuffered());
+        return new BufferedStream(_scratchFiles[^1], ScratchFiles.BufferBytes);
+    }
+
+    /// <summary>Deletes the files that the handler has left open, without writing their buffers.</summary>
+    public void DeleteScratchFiles() => _scratchFiles.ForEach(static file => file.Dispose());
 
     public override byte[] StoredNameOf(Key key) => HandleOf(key).Name;
 

@@ -5,14 +5,16 @@ namespace Marekvs.Storage.Engine.Resident;
 /// <summary>Temporary files. They are on the data disk, because a container's temporary directory may be memory.</summary>
 internal sealed class ScratchFiles(string directory)
 {
-    private const int BufferBytes = 16 * 1024;
+    public const int BufferBytes = 16 * 1024;
 
     private long _created;
 
     public FileStream Create() => Create(BufferBytes);
 
+    public FileStream CreateUnbuffered() => Create(bufferBytes: 0);
+
     /// <summary>Returns null if the disk has less free space.</summary>
-    public FileStream? TryCreateUnbuffered(long freeBytesMin) => DiskRoom.FreeBytesOf(directory) >= freeBytesMin ? Create(bufferBytes: 0) : null;
+    public FileStream? TryCreateUnbuffered(long freeBytesMin) => DiskRoom.FreeBytesOf(directory) >= freeBytesMin ? CreateUnbuffered() : null;
 
     /// <summary>The file is unlinked at once, so that a crash leaves no data behind.</summary>
     private FileStream Create(int bufferBytes)

@@ -30,10 +30,6 @@ public sealed class CommandMemoryTests
     {
         // A script or transaction holds all that it changes.
         ["EVAL \"return redis.call('SUNIONSTORE', 'new', 'set')\" 0"] = "large",
-
-        // These hold the pending records that they change, each with the names of its group and consumer.
-        ["XAUTOCLAIM stream group0 new 0 0 COUNT 300 JUSTID"] = "many",
-        ["XDELEX stream DELREF IDS 1 1-1"] = "groups",
     };
 
     /// <summary>Commands and containers that never look at stored data. SHUTDOWN writes what SAVE does, and leaves no node to measure.</summary>

@@ -1,0 +1,19 @@
+using Marekvs.Abstractions;
+using Marekvs.Abstractions.Records;
+
+namespace Marekvs.Modules.Streams;
+
+/// <summary>Each pending record repeats the names of its group and consumer. If those are long, changing many records takes far more memory
+/// than the request and the reply.</summary>
+internal static class PendingNames
+{
+    /// <summary>In the record and its index entry, their undo steps and the journal.</summary>
+    private const int Copies = 8;
+
+    /// <summary>How many records with names of this length a command may change in memory.</summary>
+    internal static long RecordsMax(KeyspaceCall call, long nameBytes) =>
+        nameBytes <= Limits.PendingNameBytes ? long.MaxValue : Math.Max(1, call.WorkingBytes / (Copies * nameBytes));
+
+    /// <returns>True if the handler must return at once, to run in slices.</returns>
+    internal static bool TryDefer(KeyspaceCall call, int records, long nameBytes) => records > RecordsMax(call, nameBytes) && call.TryRunInSlices();
+}
