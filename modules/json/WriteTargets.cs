@@ -69,13 +69,13 @@ internal sealed class WriteTargets
     /// <remarks>A path matches a value before any inside it.</remarks>
     private void VisitDistinct(Key key, MatchList all, bool skipsInner, MatchVisitor visit)
     {
-        HashSet<Guid> seen = new(all.Count);
-        bool isInner(JsonNode node) => node.Parent is { } parent && (seen.Contains(parent.PrefixHash) || isInner(parent));
+        using var seen = new ScratchMap(key.Call.WorkingBytes / 2, key.Call.CreateScratchFile);
+        bool isInner(JsonNode node) => node.Parent is { } parent && (seen.Find(parent.PrefixHash.ToByteArray()) is not null || isInner(parent));
         all.ForEach(key, (key, node) =>
         {
             bool isInside = isInner(node);
             IsNested |= isInside;
-            if (!(isInside && skipsInner) && seen.Add(node.PrefixHash))
+            if (!(isInside && skipsInner) && seen.Put(node.PrefixHash.ToByteArray(), []))
             {
                 visit(key, node);
             }

@@ -40,10 +40,10 @@ internal sealed class ReducerMemory(QueryBudget budget) : IDisposable
 
         Add(list, value);
         _recentBytes += value.Bytes;
+        budget.Hold(value.Bytes);
         if (_recentBytes > budget.StageBytes)
         {
-            _recent.Clear();
-            _recentBytes = 0;
+            ForgetRecent();
         }
     }
 
@@ -69,6 +69,14 @@ internal sealed class ReducerMemory(QueryBudget budget) : IDisposable
     {
         _sorted?.Dispose();
         Hold(-_heldBytes);
+        ForgetRecent();
+    }
+
+    private void ForgetRecent()
+    {
+        _recent.Clear();
+        budget.Hold(-_recentBytes);
+        _recentBytes = 0;
     }
 
     private readonly record struct Item(int List, Value Value) : ISortItem<Item>

@@ -1,3 +1,4 @@
+using Marekvs.Hnsw;
 using Marekvs.Modules.Search.Indexing;
 using Marekvs.Modules.Search.Queries;
 using Marekvs.Modules.Search.Schema;
@@ -17,7 +18,7 @@ internal sealed class MatcherBuilder(IndexReader reader, WordExpander expander, 
     private const int ListBytes = 4096;
 
     /// <summary>What the range queries that name their distance have found.</summary>
-    public Dictionary<string, Dictionary<ulong, double>> Distances { get; } = [];
+    public Dictionary<string, DistanceOf> Distances { get; } = [];
 
     public Matcher Build(QueryNode node) => Build(node, needsPositions: false);
 
@@ -119,12 +120,12 @@ internal sealed class MatcherBuilder(IndexReader reader, WordExpander expander, 
 
     private SetMatcher VectorRange(VectorRangeNode node)
     {
-        Dictionary<ulong, double> found = new VectorSearch(reader, node.Query).Within(node.Radius);
+        (IEnumerable<Neighbor> found, DistanceOf distances) = new VectorSearch(reader, node.Query).Within(node.Radius);
         if (node.Query.DistanceName is { } name)
         {
-            Distances[name] = found;
+            Distances[name] = distances;
         }
 
-        return Set("VECTOR", found.Keys);
+        return Set("VECTOR", found.Select(static near => near.Id));
     }
 }

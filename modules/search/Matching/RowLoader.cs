@@ -60,7 +60,7 @@ internal sealed class Projection
 }
 
 /// <summary>Makes the rows of a query's matches. It holds no lock of the index, so it sees each key as it is by then.</summary>
-internal sealed class RowLoader(IndexReader reader, Selection selection, Projection projection, Dictionary<string, Dictionary<ulong, double>> distances)
+internal sealed class RowLoader(IndexReader reader, Selection selection, Projection projection, Dictionary<string, DistanceOf> distances)
 {
     private readonly IndexDefinition _index = reader.Index.Definition;
     private readonly ColumnReader[] _columns = [.. projection.Columns.Select(field => new ColumnReader(reader, field))];
@@ -91,7 +91,7 @@ internal sealed class RowLoader(IndexReader reader, Selection selection, Project
         var row = new Row { Key = key, Score = hit.Score, Distance = hit.Distance, SortKey = hit.SortKey };
         foreach ((string distance, string name) in projection.Distances)
         {
-            Set(row, name, distances.GetValueOrDefault(distance)?.TryGetValue(hit.Document, out double found) == true ? found : Value.Null);
+            Set(row, name, distances.GetValueOrDefault(distance)?.Invoke(hit.Document) is double found ? found : Value.Null);
         }
 
         if (projection.SortKeyName is { } sortKeyName)

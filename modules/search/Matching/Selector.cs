@@ -1,3 +1,4 @@
+using Marekvs.Hnsw;
 using Marekvs.Modules.Search.Indexing;
 using Marekvs.Modules.Search.Queries;
 using Marekvs.Modules.Search.Schema;
@@ -54,8 +55,8 @@ internal sealed class Selector
 
     public double ScoreMax { get; private set; }
 
-    /// <summary>By the name that the query gives them, and by document.</summary>
-    public Dictionary<string, Dictionary<ulong, double>> Distances { get; }
+    /// <summary>By the name that the query gives them.</summary>
+    public Dictionary<string, DistanceOf> Distances { get; }
 
     public Value Profile => _root.Profile();
 
@@ -76,14 +77,12 @@ internal sealed class Selector
         }
     }
 
-    private IEnumerable<Hit> SelectAll(List<ulong>? documents = null)
+    private IEnumerable<Hit> SelectAll()
     {
         QuerySort<Hit> hits = _reader.Budget.CreateSort<Hit>(static (left, right) => left.Document.CompareTo(right.Document));
         foreach (Hit hit in Walk())
         {
             hits.Add(hit);
-            _reader.Budget.Hold(documents is null ? 0 : sizeof(ulong));
-            documents?.Add(hit.Document);
         }
 
         return hits.Drain();
@@ -121,21 +120,17 @@ internal sealed class Selector
         }
         else
         {
-            List<ulong> candidates = [];
-            IEnumerable<Hit> matches = SelectAll(candidates);
-            var distances = search.Nearest(candidates).ToDictionary(static near => near.Id, static near => near.Distance);
-            hits = [.. matches.Where(hit => distances.ContainsKey(hit.Document)).Select(hit => hit with { Distance = distances[hit.Document] })];
-            hits.Sort(Hit.ByDistance);
+            hits = search.Nearest(Walk());
         }
 
         Matches = hits.Count;
-        Distances[knn.DistanceName!] = hits.ToDictionary(static hit => hit.Document, static hit => hit.Distance);
+        Distances[knn.DistanceName!] = VectorSearch.Remember(hits.Select(static hit => new Neighbor(hit.Document, hit.Distance)));
         return [.. hits.Take((int)Math.Min(_selection.Top ?? int.MaxValue, int.MaxValue)).Select(WithSortKey)];
     }
 
     private Hit WithSortKey(Hit hit) => _selection.SortBy is not { } name ? hit : hit with
     {
-        SortKey = _sortColumn?.First(hit.Document) ?? (Distances.GetValueOrDefault(name)?.TryGetValue(hit.Document, out double distance) == true ? distance : Value.Null),
+        SortKey = _sortColumn?.First(hit.Document) ?? (Distances.GetValueOrDefault(name)?.Invoke(hit.Document) is double distance ? distance : Value.Null),
     };
 
     private int Compare(Hit left, Hit right) =>

@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Marekvs.Hnsw;
 using Marekvs.Modules.Search.Indexing;
 using Marekvs.Modules.Search.Queries;
@@ -5,6 +6,9 @@ using Marekvs.Modules.Search.Schema;
 using Marekvs.Modules.Search.Values;
 
 namespace Marekvs.Modules.Search.Matching;
+
+/// <returns>Null unless the document is a result of the vector query.</returns>
+internal delegate double? DistanceOf(ulong document);
 
 /// <summary>Finds the documents near a vector. The distance of a document is that of its nearest vector.</summary>
 internal sealed class VectorSearch(IndexReader reader, VectorQuery query)
@@ -21,39 +25,69 @@ internal sealed class VectorSearch(IndexReader reader, VectorQuery query)
     /// <summary>The nearest documents of the query's share.</summary>
     public List<Neighbor> Nearest() => _options.IsHnsw ? SearchGraph(query.Ef, IsInShare) : Top(ScanColumn());
 
-    /// <summary>The nearest among some documents.</summary>
+    /// <summary>The nearest among some documents, which are searched in batches.</summary>
     /// <param name="candidates">In ascending order.</param>
-    public List<Neighbor> Nearest(List<ulong> candidates)
+    public List<Hit> Nearest(IEnumerable<Hit> candidates)
     {
-        // The graph is searched until enough nodes pass the filter, which takes longer the fewer there are.
-        double breakEven = 2 * Math.Sqrt((double)Math.Max(query.Ef, query.Count) * reader.Index.Documents);
-        if (_options.IsHnsw && !(query.IsBruteForce ?? candidates.Count <= Math.Max(FewCandidates, breakEven)))
+        List<Hit> nearest = [];
+        foreach (Candidate[] batch in candidates.Select(static hit => new Candidate(hit.Document, hit.Score)).Chunk(CountThatFits(Candidate.Bytes)))
         {
-            return SearchGraph(Math.Max(query.Ef, query.BatchSize), document => candidates.BinarySearch(document) >= 0);
+            List<Neighbor> found = NearestIn(batch);
+            reader.Budget.Hold(-Math.Max(0, nearest.Count + found.Count - query.Count) * NeighborBytes);
+            nearest.AddRange(found.Select(near => new Hit(near.Id, batch[IndexIn(batch, near.Id)].Score, near.Distance)));
+            nearest.Sort(Hit.ByDistance);
+            CollectionsMarshal.SetCount(nearest, (int)Math.Min(nearest.Count, query.Count));
+        }
+
+        return nearest;
+    }
+
+    /// <summary>If the documents are too many to hold, all vectors are compared instead, and a distance is computed again when it is needed.</summary>
+    public (IEnumerable<Neighbor> Documents, DistanceOf Distances) Within(double radius)
+    {
+        int countMax = CountThatFits(NeighborBytes);
+        IEnumerable<Neighbor> all = ScanColumn().Where(one => one.Distance <= radius);
+        List<Neighbor> first = _options.IsHnsw
+            ? reader.Index.GraphOf(query.Field).SearchRange(Rows, query.Vector, radius, query.Epsilon, filter: null, reader.Budget.Step, countMax)
+            : [.. all.Take(countMax)];
+        if (first.Count < countMax)
+        {
+            reader.Budget.Hold((long)first.Count * NeighborBytes);
+            first = _options.IsHnsw ? [.. ToDocuments(first)] : first;
+            return (first, Remember(first));
         }
 
         var column = new ColumnReader(reader, query.Field);
-        return Top(candidates.Select(document => Measure(document, column.Row(document))).OfType<Neighbor>());
+        return (all, document => Measure(document, column.Row(document)) is { } near && near.Distance <= radius ? near.Distance : null);
     }
 
-    public Dictionary<ulong, double> Within(double radius)
+    public static DistanceOf Remember(IEnumerable<Neighbor> documents)
     {
-        Dictionary<ulong, double> found = [];
-        foreach (Neighbor near in _options.IsHnsw
-            ? ToDocuments(reader.Index.GraphOf(query.Field).SearchRange(Rows, query.Vector, radius, query.Epsilon, filter: null, reader.Budget.Step))
-            : ScanColumn().Where(one => one.Distance <= radius))
-        {
-            reader.Budget.Hold(NeighborBytes);
-            found[near.Id] = near.Distance;
-        }
-
-        return found;
+        var distances = documents.ToDictionary(static near => near.Id, static near => near.Distance);
+        return document => distances.TryGetValue(document, out double distance) ? distance : null;
     }
+
+    private static int IndexIn(Candidate[] batch, ulong document) => batch.AsSpan().BinarySearch(new Candidate(document, Score: 0));
 
     private static IEnumerable<Neighbor> ToDocuments(List<Neighbor> nodes) =>
         nodes.Select(static node => node with { Id = GraphRows.DocumentOf(node.Id) }).DistinctBy(static node => node.Id);
 
     private bool IsInShare(ulong document) => reader.Share.Contains(IndexKeys.PartitionOf(document));
+
+    private int CountThatFits(int bytesEach) => (int)Math.Min(reader.Budget.StageBytes / bytesEach, int.MaxValue);
+
+    private List<Neighbor> NearestIn(Candidate[] batch)
+    {
+        // The graph is searched until enough nodes pass the filter, which takes longer the fewer there are.
+        double breakEven = 2 * Math.Sqrt((double)Math.Max(query.Ef, query.Count) * reader.Index.Documents);
+        if (_options.IsHnsw && !(query.IsBruteForce ?? batch.Length <= Math.Max(FewCandidates, breakEven)))
+        {
+            return SearchGraph(Math.Max(query.Ef, query.BatchSize), document => IndexIn(batch, document) >= 0);
+        }
+
+        var column = new ColumnReader(reader, query.Field);
+        return Top(batch.Select(one => Measure(one.Document, column.Row(one.Document))).OfType<Neighbor>());
+    }
 
     private List<Neighbor> SearchGraph(int ef, Func<ulong, bool> filter)
     {
@@ -64,6 +98,7 @@ internal sealed class VectorSearch(IndexReader reader, VectorQuery query)
             List<Neighbor> nodes = reader.Index.GraphOf(query.Field).Search(
                 Rows, query.Vector, (int)count, (int)Math.Max(ef, count), node => filter(GraphRows.DocumentOf(node)), reader.Budget.Step);
             List<Neighbor> documents = Top(ToDocuments(nodes));
+            reader.Budget.Hold(-count * NeighborBytes);
             if (documents.Count == query.Count || nodes.Count < count)
             {
                 return documents;
@@ -95,5 +130,12 @@ internal sealed class VectorSearch(IndexReader reader, VectorQuery query)
         }
 
         return [.. top.Drain().Select(static hit => new Neighbor(hit.Document, hit.Distance))];
+    }
+
+    private readonly record struct Candidate(ulong Document, double Score) : IComparable<Candidate>
+    {
+        public const int Bytes = sizeof(ulong) + sizeof(double);
+
+        public int CompareTo(Candidate other) => Document.CompareTo(other.Document);
     }
 }

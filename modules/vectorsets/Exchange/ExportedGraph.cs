@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Marekvs.Abstractions.Records;
 using Marekvs.Hnsw;
 using Marekvs.Modules.VectorSets.Graphs;
@@ -27,9 +28,7 @@ internal sealed class ExportedGraph : IDisposable
     }
 
     /// <summary>Makes the nodes those of the key's elements.</summary>
-    /// <param name="key">The set.</param>
-    /// <param name="ids">The IDs of all its elements, sorted.</param>
-    public void Adjust(Key key, List<ulong> ids)
+    public void Adjust(Key key)
     {
         long nodes = _pinned?.Header.Nodes ?? 0;
         for (ElementCursor cursor = key.Scan(VectorRecords.Vector); cursor.MoveNext();)
@@ -43,14 +42,9 @@ internal sealed class ExportedGraph : IDisposable
             }
         }
 
-        for (ulong next = _graph.Entry(_rows); nodes > ids.Count;)
+        if (nodes - key.CountOf(VectorRecords.Vector) is > 0 and long surplus)
         {
-            (ulong id, next) = (next, _graph.Next(_rows, next));
-            if (ids.BinarySearch(id) < 0)
-            {
-                _graph.Remove(_rows, id);
-                nodes--;
-            }
+            RemoveSurplus(key, surplus);
         }
     }
 
@@ -62,5 +56,24 @@ internal sealed class ExportedGraph : IDisposable
         _pinned?.Unpin();
         _graph.ForgetCached();
         _rows.Dispose();
+    }
+
+    private void RemoveSurplus(Key key, long count)
+    {
+        using var ids = new ScratchMap(key.Call.WorkingBytes / 2, key.Call.CreateScratchFile);
+        for (ElementCursor cursor = key.Scan(VectorRecords.Vector); cursor.MoveNext();)
+        {
+            ids.Put(MemoryMarshal.AsBytes([StoredGraph.IdOf(cursor.Element)]), []);
+        }
+
+        for (ulong next = _graph.Entry(_rows); count > 0;)
+        {
+            (ulong id, next) = (next, _graph.Next(_rows, next));
+            if (ids.Find(MemoryMarshal.AsBytes([id])) is null)
+            {
+                _graph.Remove(_rows, id);
+                count--;
+            }
+        }
     }
 }

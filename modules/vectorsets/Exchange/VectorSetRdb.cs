@@ -31,13 +31,14 @@ internal sealed class VectorSetRdb(VectorIndexer indexer)
         WriteHeader(writer, shape, key.CountOf(VectorRecords.Vector), hasAttributes);
 
         // A run that misses data is repeated, and must not take those elements for removed ones.
-        if (ListIds(key) is not { Count: > 0 } ids)
+        if (key.CountOf(VectorRecords.Vector) == 0 || !CanReadAll(key, VectorRecords.Vector) || !CanReadAll(key, VectorRecords.Attributes) ||
+            VectorRecords.ShapeOf(key) is null)
         {
             return;
         }
 
         using ExportedGraph? graph = writer.OmitsDerivedData ? null : new ExportedGraph(indexer.Catalog, key, shape);
-        graph?.Adjust(key, ids);
+        graph?.Adjust(key);
         var attributes = new AttributeCursor(key);
         for (ElementCursor cursor = key.Scan(VectorRecords.Vector); cursor.MoveNext();)
         {
@@ -81,25 +82,15 @@ internal sealed class VectorSetRdb(VectorIndexer indexer)
         }
     }
 
-    /// <summary>Sorted; null unless all records could be read.</summary>
-    private static List<ulong>? ListIds(Key key)
+    private static bool CanReadAll(Key key, RecordKind kind)
     {
-        List<ulong> ids = [];
-        for (ElementCursor cursor = key.Scan(VectorRecords.Vector); cursor.MoveNext();)
+        long count = 0;
+        for (ElementCursor cursor = key.Scan(kind); cursor.MoveNext();)
         {
-            ids.Add(StoredGraph.IdOf(cursor.Element));
+            count++;
         }
 
-        long attributes = 0;
-        for (ElementCursor cursor = key.Scan(VectorRecords.Attributes); cursor.MoveNext();)
-        {
-            attributes++;
-        }
-
-        ids.Sort();
-        return ids.Count == key.CountOf(VectorRecords.Vector) && attributes == key.CountOf(VectorRecords.Attributes) && VectorRecords.ShapeOf(key) is not null
-            ? ids
-            : null;
+        return count == key.CountOf(kind);
     }
 
     private static void WriteHeader(RdbModuleWriter writer, VectorShape shape, long count, bool hasAttributes)

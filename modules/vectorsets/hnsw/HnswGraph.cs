@@ -43,7 +43,8 @@ public sealed class HnswGraph(VectorSpace space, int m, int efConstruction, Node
         Run(rows, new GraphSearch(_nodes, rows, space.Prepare(query)) { Filter = filter, RejectionsMax = rejectionsMax, CheckDeadline = checkDeadline }, count, ef);
 
     /// <summary>The nodes within the radius, nearest first. The search also passes through nodes up to a factor of 1 + epsilon away.</summary>
-    public List<Neighbor> SearchRange(IGraphRows rows, ReadOnlySpan<byte> query, double radius, double epsilon, Func<ulong, bool>? filter, Action checkDeadline)
+    public List<Neighbor> SearchRange(
+        IGraphRows rows, ReadOnlySpan<byte> query, double radius, double epsilon, Func<ulong, bool>? filter, Action checkDeadline, int countMax = int.MaxValue)
     {
         var search = new GraphSearch(_nodes, rows, space.Prepare(query))
         {
@@ -52,7 +53,7 @@ public sealed class HnswGraph(VectorSpace space, int m, int efConstruction, Node
             Filter = filter,
             CheckDeadline = checkDeadline,
         };
-        return Run(rows, search, int.MaxValue, RangeEf);
+        return Run(rows, search, countMax, RangeEf);
     }
 
     public bool Contains(IGraphRows rows, ulong id) => _nodes.Contains(rows, id);

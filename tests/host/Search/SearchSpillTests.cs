@@ -39,6 +39,35 @@ public sealed class SearchSpillTests
                 "REDUCE COUNT_DISTINCT 1 @group AS c REDUCE QUANTILE 2 @n 0.9 AS d REDUCE COUNT_DISTINCT 1 @none AS e"));
     }
 
+    /// <summary>The filter's matches take two batches, and the nearest documents are in both.</summary>
+    [TestMethod]
+    [DataRow("FLAT 6")]
+    [DataRow("HNSW 10 M 4 EF_CONSTRUCTION 20")]
+    public async Task VectorQueries_WithASmallBudget_MatchThoseWithALargeOne(string algorithm)
+    {
+        await using TestNode node = await SearchClient.StartAsync();
+        using RedisConnection client = node.Connect();
+        client.Run("FT.CONFIG SET TIMEOUT 0");
+        client.Run($"FT.CREATE i ON JSON SCHEMA $.n AS n NUMERIC $.v AS v VECTOR {algorithm} TYPE FLOAT32 DIM 1 DISTANCE_METRIC L2");
+        for (int n = 0; n < 10_000; n++)
+        {
+            client.Run($$"""JSON.SET d{{n}} $ '{"n":{{n}},"v":[{{n * 3001 % 10_000}}]}'""");
+        }
+
+        string[] queries =
+        [
+            "FT.SEARCH i '@n:[3 inf]=>[KNN 20 @v $v AS d]' RETURN 1 d LIMIT 0 20 PARAMS 2 v 0000 DIALECT 2",
+            "FT.SEARCH i '@v:[VECTOR_RANGE 16000000 $v]=>{$YIELD_DISTANCE_AS: d; $EPSILON: 10} | @n:[2 3]' RETURN 1 d SORTBY d LIMIT 3995 20 PARAMS 2 v 0000 DIALECT 2",
+        ];
+        string[] expected = Array.ConvertAll(queries, query => client.Ask(query));
+        Assert.StartsWith("[20, ", expected[0]);
+        Assert.StartsWith("[4003, ", expected[1]);
+
+        Assert.AreEqual(Testing.Resp.Ok, client.Run("CONFIG SET maxmemory 2mb"));
+
+        CollectionAssert.AreEqual(expected, Array.ConvertAll(queries, query => client.Ask(query)));
+    }
+
     [TestMethod]
     [OSCondition(OperatingSystems.Linux)]
     public async Task ScratchFiles_AreClosed_WithTheirCursorOrAfterAnError()
