@@ -5,7 +5,7 @@ namespace Marekvs.Abstractions.Records;
 
 /// <summary>A hash table in a scratch file, with its directory in memory. Each bucket is a digital search tree over the bits of the hash,
 /// so the table is never resized. A record is a <see cref="Node"/>, the key, and room for the value.</summary>
-internal sealed class HashFile(Stream file, long directoryBytes) : IDisposable
+internal sealed class HashFile(Stream scratch, long directoryBytes) : IDisposable
 {
     /// <summary>Position 0 stands for no record.</summary>
     private const long FirstRecord = 1;
@@ -13,7 +13,11 @@ internal sealed class HashFile(Stream file, long directoryBytes) : IDisposable
     private const int Replaced = -1;
     private const int BucketsMax = 1 << 22;
 
+    /// <summary>Reads are random, so the large buffer of a scratch file is replaced.</summary>
+    private const int BufferBytes = 256;
+
     private readonly long[] _buckets = new long[Math.Clamp(directoryBytes / sizeof(long), 1, BucketsMax)];
+    private readonly Stream _file = scratch is BufferedStream buffered ? new BufferedStream(buffered.UnderlyingStream, BufferBytes) : scratch;
     private long _end = FirstRecord;
 
     public byte[]? Find(ReadOnlySpan<byte> key) => Locate(key, HashOf(key), out Node node, out _) == 0 ? null : ReadBytes(node.ValueLength);
@@ -43,8 +47,8 @@ internal sealed class HashFile(Stream file, long directoryBytes) : IDisposable
         }
         else
         {
-            file.Position = link;
-            file.Write(MemoryMarshal.AsBytes(new ReadOnlySpan<long>(in _end)));
+            _file.Position = link;
+            _file.Write(MemoryMarshal.AsBytes(new ReadOnlySpan<long>(in _end)));
         }
 
         _end += node.RecordBytes;
@@ -65,7 +69,7 @@ internal sealed class HashFile(Stream file, long directoryBytes) : IDisposable
         }
     }
 
-    public void Dispose() => file.Dispose();
+    public void Dispose() => _file.Dispose();
 
     private static uint HashOf(ReadOnlySpan<byte> key)
     {
@@ -100,24 +104,24 @@ internal sealed class HashFile(Stream file, long directoryBytes) : IDisposable
     private Node ReadNode(long at)
     {
         Node node = default;
-        file.Position = at;
-        file.ReadExactly(MemoryMarshal.AsBytes(new Span<Node>(ref node)));
+        _file.Position = at;
+        _file.ReadExactly(MemoryMarshal.AsBytes(new Span<Node>(ref node)));
         return node;
     }
 
     private byte[] ReadBytes(int count)
     {
         byte[] bytes = new byte[count];
-        file.ReadExactly(bytes);
+        _file.ReadExactly(bytes);
         return bytes;
     }
 
     private void Write(long at, in Node node, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {
-        file.Position = at;
-        file.Write(MemoryMarshal.AsBytes(new ReadOnlySpan<Node>(in node)));
-        file.Write(key);
-        file.Write(value);
+        _file.Position = at;
+        _file.Write(MemoryMarshal.AsBytes(new ReadOnlySpan<Node>(in node)));
+        _file.Write(key);
+        _file.Write(value);
     }
 
     [StructLayout(LayoutKind.Sequential)]

@@ -111,6 +111,21 @@ public sealed class SmallBudgetTests
         }
     }
 
+    [TestMethod]
+    public async Task Hdel_OfVeryManyShortFieldsOnDisk_RunsInSlices()
+    {
+        await using KeyspaceRunner runner = ModuleSet.Open(Small);
+        string[] fields = [.. Enumerable.Range(0, 40_000).Select(static i => $"{i}")];
+        runner.Connection.RunArguments(["HSET", "h", "last", "v", .. fields.SelectMany(static field => (string[])[field, "v"])]);
+        await runner.Keyspace.ReloadAsync();
+        long entries = runner.Keyspace.Statistics.JournalEntries;
+
+        Assert.AreEqual(":40000\r\n", runner.Connection.RunArguments(["HDEL", "h", .. fields, fields[^1]]));
+
+        Assert.IsGreaterThan(entries + 1, runner.Keyspace.Statistics.JournalEntries);
+        Assert.AreEqual(":1\r\n", runner.Run("HLEN h"));
+    }
+
     /// <summary>Each item occurs twice, so spilled pages are read back. The script cannot run in slices.</summary>
     [TestMethod]
     [DataRow("BF.RESERVE k 0.01 1000000", "BF.MADD k", "")]

@@ -21,6 +21,9 @@ internal sealed class DirectReads(EngineCall call, KeyspaceData data, ColdReader
     /// <summary>Many commands miss twice whatever others do.</summary>
     private const int LostRacesMax = 2;
 
+    /// <summary>So many short elements are loaded for a write however small the budget.</summary>
+    private const int ShortElementsMin = 16 * 1024;
+
     private Cache? _cache;
     private HeapMeter _loaded = new(data.Room);
 
@@ -64,15 +67,15 @@ internal sealed class DirectReads(EngineCall call, KeyspaceData data, ColdReader
         return ticket is { MustNotBlock: false, Supplies: { LostRaces: >= LostRacesMax, Misses: < CallPages.MissesMax, IsExhausted: false } };
     }
 
-    /// <summary>Limits what is loaded for a command that can run in slices instead. Short elements always fit, and so do old values
+    /// <summary>Limits what is loaded for a command that can run in slices instead. Thousands of short elements always fit, and so do old values
     /// about as large as the new ones.</summary>
     /// <returns>Whether it has reached that limit.</returns>
     public bool HasLoadedTooMuch(CommandSpec command, CommandArgs args)
     {
-        long request = 0;
+        long request = Math.Min((long)args.Count * CallSupplies.ItemBytes, Math.Max(2 * Allowance, ShortElementsMin * CallSupplies.ItemBytes));
         for (int i = 0; i < args.Count; i++)
         {
-            request += CallSupplies.ItemBytes + (command.Has(CommandFlags.DenyOom) ? args[i].Length : 0);
+            request += command.Has(CommandFlags.DenyOom) ? args[i].Length : 0;
         }
 
         _writeAllowance = (3 * Allowance) + (2 * request);

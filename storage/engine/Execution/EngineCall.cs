@@ -527,7 +527,7 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
     /// <param name="name">What clients call it.</param>
     public ReadOnlySpan<byte> NameOf(ReadOnlySpan<byte> name) => Names.In(_space, name);
 
-    public override Stream CreateScratchFile() => _data.Scratch!.Create();
+    public override Stream CreateScratchFile() => ScratchFiles.Buffer(_data.Scratch!.CreateUnbuffered());
 
     public override Key OpenToRead(ReadOnlySpan<byte> name) => Open(name, Names.Identify(_space, name), _space, isReadOnly: true);
 

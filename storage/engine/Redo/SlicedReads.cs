@@ -60,7 +60,7 @@ internal abstract class SlicedReads(SliceServices services, SliceRunner slices, 
     {
         _scratchFiles.RemoveAll(static file => !file.CanRead);
         _scratchFiles.Add(Services.Data.Scratch!.CreateUnbuffered());
-        return new BufferedStream(_scratchFiles[^1], ScratchFiles.BufferBytes);
+        return ScratchFiles.Buffer(_scratchFiles[^1]);
     }
 
     /// <summary>Deletes the files that the handler has left open, without writing their buffers.</summary>

@@ -5,9 +5,12 @@ namespace Marekvs.Storage.Engine.Resident;
 /// <summary>Temporary files. They are on the data disk, because a container's temporary directory may be memory.</summary>
 internal sealed class ScratchFiles(string directory)
 {
-    public const int BufferBytes = 16 * 1024;
+    private const int BufferBytes = 16 * 1024;
 
     private long _created;
+
+    /// <summary>Adds a buffer that a reader at random positions can take off again.</summary>
+    public static BufferedStream Buffer(Stream file) => new(file, BufferBytes);
 
     public FileStream Create() => Create(BufferBytes);
 
