@@ -139,7 +139,7 @@ internal sealed class EntryApplier(
     /// <summary>A join cannot be undone, so a large entry waits at its sender until there is memory for it.</summary>
     private bool HasMemoryFor(in ReplicatedEntry entry)
     {
-        long bytes = entry.Length + ((long)entry.Count * JoinedRecordBytes);
+        long bytes = entry.Length + ((long)entry.Count * JoinedRecordBytes) + (Preload.Replaced?.NeededBytes ?? 0);
         if (bytes < HeapRoom.AskFrom || data.Room.Has(bytes))
         {
             return true;
@@ -211,7 +211,7 @@ internal sealed class EntryApplier(
     /// <returns>Whether joining may read more of the store than can be preloaded.</returns>
     private bool DeclareNeeds(in ReplicatedEntry entry)
     {
-        bool mayScan = Preload.IsFull;
+        bool mayScan = Preload.Replaced is not null;
         bool hasMoved = false;
         JournalEntry.RecordEnumerator records = entry.Records;
         while (records.MoveNext())
@@ -225,11 +225,17 @@ internal sealed class EntryApplier(
                 continue;
             }
 
-            KeyEntry? key = Preload.NeedKey(records.Partition, records.Name, isOptional: entry.Count > 1 && ReplacesKey(records));
+            KeyEntry? key = Preload.NeedKey(records.Partition, records.Name);
             if (records.Tag == RenameRecord.Tag)
             {
                 Preload.NeedKey(records.Partition, records.Element);
                 continue;
+            }
+
+            // A rename compares its keys before the join.
+            if (key is null && entry.Count > 1 && _renames.Count == 0)
+            {
+                Preload.NoteRemovals(records);
             }
 
             mayScan |= data.Types.KindOf(records.Tag) is not null && data.Resets.MayAffect(records.Partition, records.Name, records.Delta);
@@ -258,22 +264,6 @@ internal sealed class EntryApplier(
         return mayScan;
     }
 
-    /// <summary>Whether a record deletes or overwrites its key, whose old content then need not stay in memory.</summary>
-    private bool ReplacesKey(in JournalEntry.RecordEnumerator record) => record.Tag == JournalEntry.ClearTag || (record.Tag == data.Types.Single?.Kind.Tag &&
-        (CellCodec.TryReadSimple(record.Delta, out _, out _, out _) || (!CellCodec.IsPatch(record.Delta) && CellCodec.Read(record.Delta).Dots.Count > 0)));
-
-    /// <summary>Loads a key that <see cref="Preload"/> had no room for, after freeing the old content of the earlier ones. The locks stay held,
-    /// so clients still see the entry as one change.</summary>
-    private void LoadLeftOut(in JournalEntry.RecordEnumerator record, ushort writer)
-    {
-        ulong hash = data.HashOf(record.Partition, record.Name);
-        if (data.ShardOf(record.Partition).IsCold(hash, record.Name))
-        {
-            changes.Conclude(_joins.Effects, ChangeCause.Peer, writer: writer, mayEvict: false);
-            reader.Load(new ColdKey(hash, record.Partition, record.Name.ToArray()).HeadOnly(), supplies: null, mayEvict: false);
-        }
-    }
-
     private void Join(in ReplicatedEntry entry)
     {
         var dot = new Dot(entry.Stamp, entry.Origin);
@@ -289,9 +279,10 @@ internal sealed class EntryApplier(
             else if (!context.IsApplied(records.Partition, dot) ||
                 context.Faults.HasFlag(ReplicationFault.ApplyTwice))
             {
-                if (Preload.IsFull)
+                if (Preload.Replaced?.Load(records) == true)
                 {
-                    LoadLeftOut(records, entry.Origin.Node);
+                    // The locks stay held, so clients still see the entry as one change.
+                    changes.Conclude(_joins.Effects, ChangeCause.Peer, writer: entry.Origin.Node, mayEvict: false);
                 }
 
                 _joins.Mention(records, dot, isOpen: entry.Stamp > entry.Closed);

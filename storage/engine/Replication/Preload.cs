@@ -1,4 +1,6 @@
+using System.Runtime.InteropServices;
 using Marekvs.Abstractions.Crdt;
+using Marekvs.Storage.Engine.Journal;
 using Marekvs.Storage.Engine.Resident;
 
 namespace Marekvs.Storage.Engine.Replication;
@@ -13,7 +15,7 @@ internal sealed class Preload(KeyspaceData data, ColdReader reader)
     private const int PageLoadsMax = 4;
 
     private readonly KeyRange _reads = new(data, reader);
-    private readonly List<(ColdKey Key, bool IsOptional)> _keys = [];
+    private readonly List<(ColdKey Key, VersionVector? Removed)> _keys = [];
     private readonly List<ColdElement> _elements = [];
     private readonly List<ElementPageRequest> _ranges = [];
     private readonly List<ColdValue> _values = [];
@@ -21,7 +23,8 @@ internal sealed class Preload(KeyspaceData data, ColdReader reader)
     private readonly OrderedDictionary<KeyEntry, DeleteScan> _deletes = [];
     private CallSupplies? _supplies;
 
-    public bool IsComplete => _keys.Count + _elements.Count + _ranges.Count + _values.Count == 0 && (_deletes.Count == 0 || _deletes.GetAt(_deletes.Count - 1).Value.IsRead);
+    public bool IsComplete => _keys.Count + _elements.Count + _ranges.Count + _values.Count == 0 &&
+        (_deletes.Count == 0 || _deletes.GetAt(_deletes.Count - 1).Value.IsRead);
 
     /// <summary>How often <see cref="Load"/> was called for this operation.</summary>
     public int Loads { get; private set; }
@@ -29,8 +32,8 @@ internal sealed class Preload(KeyspaceData data, ColdReader reader)
     /// <summary>About how much memory the loaded data takes.</summary>
     public long LoadedBytes { get; private set; }
 
-    /// <summary>Whether the working memory is used up. Of further keys only the heads are loaded, and optional keys not at all.</summary>
-    public bool IsFull { get; private set; }
+    /// <summary>The keys that were left out; null unless they exceed the working memory.</summary>
+    public ReplacedKeys? Replaced { get; private set; }
 
     /// <summary>The scans that the last <see cref="Load"/> has made.</summary>
     public IReadOnlyList<DeleteScan> NewScans { get; private set; } = [];
@@ -38,17 +41,26 @@ internal sealed class Preload(KeyspaceData data, ColdReader reader)
     private CallSupplies Supplies => _supplies ??= new CallSupplies();
 
     /// <returns>The key, or null if it is absent or has to be loaded.</returns>
-    public KeyEntry? NeedKey(ushort partition, ReadOnlySpan<byte> name, bool isOptional = false)
+    public KeyEntry? NeedKey(ushort partition, ReadOnlySpan<byte> name)
     {
         (Shard shard, ulong hash) = (data.ShardOf(partition), data.HashOf(partition, name));
         KeyEntry? entry = shard.Find(hash, name);
         bool isMissing = entry is null ? shard.MayHaveCold(hash) : data.Unswept.IsStale(entry);
-        if (isMissing && !(isOptional && IsFull) && !(_keys is [.., var last] && name.SequenceEqual(last.Key.Name)))
+        if (isMissing && !IsLastMissing(name) && Replaced?.Contains(hash) != true)
         {
-            _keys.Add((new ColdKey(hash, partition, name.ToArray()), isOptional));
+            _keys.Add((new ColdKey(hash, partition, name.ToArray()), Removed: null));
         }
 
         return isMissing ? null : entry;
+    }
+
+    /// <summary>Allows the key that was just needed to be <see cref="Replaced"/> by this record and those adjacent to it.</summary>
+    public void NoteRemovals(in JournalEntry.RecordEnumerator record)
+    {
+        foreach (Dot dot in IsLastMissing(record.Name) ? ReplacedKeys.RemovedBy(data.Types, record) : [])
+        {
+            (CollectionsMarshal.AsSpan(_keys)[^1].Removed ??= new VersionVector()).Raise(dot.Origin, dot.Stamp);
+        }
     }
 
     public void Pin(KeyEntry entry) => Supplies.Pin(entry);
@@ -150,10 +162,12 @@ internal sealed class Preload(KeyspaceData data, ColdReader reader)
     /// <exception cref="Abstractions.Storage.StorageException">The store failed.</exception>
     public void Load()
     {
-        foreach ((ColdKey key, bool isOptional) in _keys)
+        foreach ((ColdKey key, VersionVector? removed) in _keys)
         {
-            IsFull |= LoadedBytes > Abstractions.Limits.WorkingBytes(data.Memory.BytesMax);
-            LoadedBytes += IsFull && isOptional ? 0 : reader.Load(IsFull ? key.HeadOnly() : key, Supplies).AccountedCost;
+            bool isFull = LoadedBytes > Abstractions.Limits.WorkingBytes(data.Memory.BytesMax);
+            bool isLeftOut = Replaced?.Contains(key.Hash) == true ||
+                (isFull && removed is not null && (Replaced ??= new ReplacedKeys(data, reader)).TryAdd(key, removed));
+            LoadedBytes += isLeftOut ? 0 : reader.Load(isFull ? key.HeadOnly() : key, Supplies).AccountedCost;
         }
 
         LoadedBytes += reader.LoadElements([.. _elements], mayEvict: true);
@@ -190,9 +204,11 @@ internal sealed class Preload(KeyspaceData data, ColdReader reader)
         _loaded.Clear();
         _deletes.Clear();
         _supplies?.Release();
-        (_supplies, Loads, LoadedBytes, NewScans, IsFull) = (null, 0, 0, [], false);
+        (_supplies, Loads, LoadedBytes, NewScans, Replaced) = (null, 0, 0, [], null);
         ClearNeeds();
     }
+
+    private bool IsLastMissing(ReadOnlySpan<byte> name) => _keys is [.., var last] && name.SequenceEqual(last.Key.Name);
 
     private ElementPageRequest PinRange(KeyEntry entry, byte[] from, byte[]? to, int bytesMax)
     {

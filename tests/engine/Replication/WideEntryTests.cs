@@ -19,6 +19,7 @@ public sealed class WideEntryTests
     [DataRow("SET k% @", 1, 40_000, "EXPIRE k% 100", "TTL k%", ":100\r\n")]
     [DataRow("SET k% @", 1, 8000, "DEL k%", "EXISTS k%", ":0\r\n")]
     [DataRow("SET k% @", 1, 8000, "SET k% 1", "GET k%", "$1\r\n1\r\n")]
+    [DataRow("BAG.PUT k% e# @", 4, 1500, "DEL k%;BAG.PUT k% new 1", "BAG.NAMES k%", "*1\r\n$3\r\nnew\r\n")]
     public async Task Transaction_OnManyColdKeys_StaysNearTheBudget(string fill, int elements, int bytes, string write, string read, string expected)
     {
         await using var sites = new Sites(2, new RunnerSettings(MemoryMax: Budget));
@@ -33,13 +34,32 @@ public sealed class WideEntryTests
 
         await Task.WhenAll(sites.A.ReopenAsync(), sites.B.ReopenAsync());
 
-        AssertNearBudget(sites.A, () => sites.A.Connection.RunTransaction(forEachKey(write).Select(static line => line.Split(' '))));
+        AssertNearBudget(sites.A, () => sites.A.Connection.RunTransaction(forEachKey(write).SelectMany(static lines => lines.Split(';')).Select(static line => line.Split(' '))));
         AssertNearBudget(sites.B, () => Assert.AreEqual(ApplyOutcome.Applied, Sites.Pull(sites.B, sites.A)));
         sites.AssertSame();
         await sites.B.CrashAsync();
         Assert.IsLessThan(2 * Budget, ResidentBytes(sites.B), "after the replay");
 
         forEachKey(read).ToList().ForEach(line => sites.AssertAll(expected, line));
+        sites.AssertSame();
+    }
+
+    /// <summary>Running out of memory during the join would end the node.</summary>
+    [TestMethod]
+    public async Task Overwrite_OfConcurrentValues_LoadsThemBeforeItIsJournaled()
+    {
+        await using var sites = new Sites(2, new RunnerSettings(MemoryMax: Budget));
+        static string[] setAll(string value) => ["MSET", .. Enumerable.Range(0, 100).SelectMany(key => (string[])[$"k{key}", value])];
+        sites.B.Connection.RunArguments(setAll(new string('x', 8000)));
+        await sites.B.ReopenAsync();
+        sites.A.Connection.RunArguments(setAll("new"));
+        List<long> endsAtRead = [];
+        ((SortedStore)sites.B.Store).BeforeGet = () => endsAtRead.Add(Sites.Of(sites.B).Journal.End.Position);
+
+        Assert.AreEqual(ApplyOutcome.Applied, Sites.Pull(sites.B, sites.A));
+
+        Assert.IsLessThan(Sites.Of(sites.B).Journal.End.Position, endsAtRead.Max());
+        sites.PullAll();
         sites.AssertSame();
     }
 
