@@ -20,6 +20,9 @@ internal sealed class CallBlindWrites(
     private IBlindWrites? _cluster;
     private bool _replacesKeys;
 
+    // So many of the keys have their record already.
+    private int _completed;
+
     // The state of the call when the command opened its first remote key.
     private Stamp _before;
     private (int Bytes, int Records) _body;
@@ -51,6 +54,8 @@ internal sealed class CallBlindWrites(
         {
             _cluster = null;
             _keys.Clear();
+            _overwrite.Clear();
+            _completed = 0;
         }
     }
 
@@ -67,6 +72,14 @@ internal sealed class CallBlindWrites(
         {
             (_before, _body) = (new Stamp(deltas.Dot.Stamp.Value - 1), (effects.Body.Length, effects.Records));
         }
+        else if (_replacesKeys && _completed == _keys.Count - 1 && Find(_keys[^1]) is { IsTouched: true } previous)
+        {
+            // At once, so that an owner can free each old value before it loads the next.
+            WriteHorizons();
+            deltas.Overwrite(previous, _overwrite.Written);
+            _completed++;
+        }
+
 
         _keys.Add(new KeyName(key.Partition, key.Name.ToArray()));
         return true;
@@ -88,20 +101,20 @@ internal sealed class CallBlindWrites(
     {
         if (_keys.Count > 0 && needs.IsEmpty)
         {
-            _overwrite.Clear();
-            OverwriteRecord.WriteHorizons(_overwrite, _before, context.Horizon.Take(context.Cluster.Leases!, new Dot(_before, context.Origin)));
+            WriteHorizons();
             int horizons = _overwrite.Length;
-            foreach (KeyName key in _keys)
+            for (int i = 0; i < _keys.Count; i++)
             {
+                KeyName key = _keys[i];
                 _overwrite.Truncate(horizons);
-                KeyEntry? entry = data.ShardOf(key.Partition).Table.Find(data.HashOf(key.Name), key.Name);
+                KeyEntry? entry = Find(key);
                 if (entry is not { IsTouched: true } || !(_replacesKeys || TryListElements(key)))
                 {
                     needs.Add(key);
                     continue;
                 }
 
-                if (_replacesKeys || _overwrite.Length > horizons)
+                if (_replacesKeys ? i >= _completed : _overwrite.Length > horizons)
                 {
                     deltas.Overwrite(entry, _overwrite.Written);
                 }
@@ -111,6 +124,17 @@ internal sealed class CallBlindWrites(
         }
 
         Reset();
+    }
+
+    private KeyEntry? Find(KeyName key) => data.ShardOf(key.Partition).Table.Find(data.HashOf(key.Name), key.Name);
+
+    /// <summary>All keys of a command get the same.</summary>
+    private void WriteHorizons()
+    {
+        if (_overwrite.Length == 0)
+        {
+            OverwriteRecord.WriteHorizons(_overwrite, _before, context.Horizon.Take(context.Cluster.Leases!, new Dot(_before, context.Origin)));
+        }
     }
 
     private void NoteAfterCommit(IBlindWrites cluster, KeyName key, Dot write) => notices.Add(() => cluster.NoteWritten(key, write));

@@ -210,7 +210,7 @@ internal sealed class ChunkJoins(
             Preload.NeedValue(entry);
         }
 
-        if (clear is not null && entry.Elements is { IsPaged: true })
+        if (clear is not null)
         {
             Preload.NeedSurvivors(entry, clear.Vector.Common);
         }

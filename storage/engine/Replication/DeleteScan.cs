@@ -13,6 +13,12 @@ internal sealed class DeleteScan(ElementPageRequest request, VersionVector delet
 
     public VersionVector Delete => delete;
 
+    /// <summary>Whether the collection was in memory, so that there is nothing to read.</summary>
+    public bool IsResident { get; } = !request.Elements.IsPaged;
+
+    /// <summary>The <see cref="Causality.OverwriteRecord"/> of a blind write, if it has to reset more counters than fit in memory.</summary>
+    public byte[]? Overwrite { get; init; }
+
     public bool IsRead { get; private set; }
 
     /// <summary>Null if they are too many to keep.</summary>
@@ -26,6 +32,12 @@ internal sealed class DeleteScan(ElementPageRequest request, VersionVector delet
 
     public void Read(KeyRange ranges, KeyspaceData data)
     {
+        if (IsResident || Overwrite is not null)
+        {
+            IsRead = true;
+            return;
+        }
+
         List<StoredElement>? survivors = [];
         long bytes = 0;
         using IEnumerator<StoredElement> rows = ranges.WalkStored(request);

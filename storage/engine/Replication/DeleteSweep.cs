@@ -6,9 +6,9 @@ using Marekvs.Storage.Engine.Resident;
 
 namespace Marekvs.Storage.Engine.Replication;
 
-/// <summary>Prepares a peer's delete of a paged collection in which many elements survive. Joining it would hold all the others in memory,
-/// so they are removed first, in steps.</summary>
-/// <remarks>Only applied writes are removed, which need no tombstone; nor do those of a cached key, which takes one update at a time.
+/// <summary>Prepares a peer's delete of a large collection in which many elements survive, or a blind write over many counters.
+/// Joining it would hold all that it removes in memory, so that is removed first, in steps.</summary>
+/// <remarks>A delete removes only applied writes, which need no tombstone; nor do those of a cached key, which takes one update at a time.
 /// The steps are not journaled. A checkpoint follows them, so a replay of the delete finds as little to remove as the join does.</remarks>
 internal sealed class DeleteSweep(
     KeyspaceData data, CausalContext context, ShardLocks locks, ColdReader reader, Tombstones tombstones, ChangeCommit commit,
@@ -18,18 +18,53 @@ internal sealed class DeleteSweep(
 
     private readonly KeyRange _ranges = new(data, reader);
 
+    private long WorkingBytes => Limits.WorkingBytes(data.Memory.BytesMax);
+
     /// <summary>Sweeps for the deletes that have just been scanned and need it. No lock shard is held.</summary>
     /// <exception cref="Abstractions.Storage.StorageException">The store failed.</exception>
     public void Run(Preload preload)
     {
+        bool hasSwept = false;
         foreach (DeleteScan scan in preload.NewScans)
         {
             // A holder of the apply lock cannot wait for a checkpoint.
-            if (scan.CoveredBytes > Limits.WorkingBytes(data.Memory.BytesMax) && !applyLock.IsHeld && LeavesMany(scan))
+            if (!applyLock.IsHeld && (scan.Overwrite is not null || (scan.IsResident ? IsCostlyInMemory(scan) : scan.CoveredBytes > WorkingBytes && LeavesMany(scan))))
             {
                 Sweep(scan);
+                hasSwept = true;
             }
         }
+
+        if (hasSwept)
+        {
+            checkpoint();
+        }
+    }
+
+    /// <summary>Whether many elements survive and many do not. It counts in steps, so that clients get the lock in between.</summary>
+    private bool IsCostlyInMemory(DeleteScan scan)
+    {
+        Shard shard = data.ShardOf(scan.Entry.Partition);
+        (long survivors, long coveredBytes) = (0, 0);
+        for (byte[]? from = []; from is not null; shard.Queue.GiveWay())
+        {
+            lock (shard.Lock)
+            {
+                if (!IsCurrent(scan.Entry))
+                {
+                    return false;
+                }
+
+                foreach (StoredElement record in _ranges.Read(scan.Entry, from, to: null, StepBytes, out from))
+                {
+                    bool isCovered = record.State.Cleared(scan.Delete).IsEmpty;
+                    survivors += isCovered ? 0 : 1;
+                    coveredBytes += isCovered ? LargeKeyLimits.RecordCost + KeyRange.CostOf(record) : 0;
+                }
+            }
+        }
+
+        return survivors > data.ResidentElementsMax && coveredBytes > WorkingBytes;
     }
 
     private bool LeavesMany(DeleteScan scan)
@@ -50,20 +85,20 @@ internal sealed class DeleteSweep(
 
     private void Sweep(DeleteScan scan)
     {
-        var effects = new CallEffects(data, tombstones);
+        var joins = new RecordJoins(data, context, reader, tombstones, commit);
         for (byte[]? from = []; from is not null;)
         {
             applyLock.TryEnterShared(mayWait: true);
             try
             {
-                from = Step(scan, from, effects);
+                from = Step(scan, from, joins);
             }
             finally
             {
                 applyLock.ExitShared();
             }
 
-            if (from is null || waits.HoldsPeers)
+            if (waits.HoldsPeers)
             {
                 checkpoint();
             }
@@ -71,7 +106,7 @@ internal sealed class DeleteSweep(
     }
 
     /// <returns>Where the next step begins; null after the last.</returns>
-    private byte[]? Step(DeleteScan scan, byte[] from, CallEffects effects)
+    private byte[]? Step(DeleteScan scan, byte[] from, RecordJoins joins)
     {
         KeyEntry entry = scan.Entry;
         using var section = new ApplySection(locks, applyLock);
@@ -89,19 +124,25 @@ internal sealed class DeleteSweep(
         }
 
         List<StoredElement> records = _ranges.Read(entry, from, to: null, StepBytes, out byte[]? next);
+        ILookup<bool, StoredElement> isCovered = records.Where(record => !_ranges.IsOther(record.Suffix)).ToLookup(record => record.State.Cleared(settled).IsEmpty);
         try
         {
-            foreach ((byte[] suffix, RecordState state) in records.Where(record => !_ranges.IsOther(record.Suffix) && record.State.Cleared(settled).IsEmpty))
+            foreach ((byte[] suffix, RecordState state) in isCovered[true])
             {
                 if (!entry.Elements!.Knows(suffix))
                 {
                     entry.Elements.Load(suffix, state);
                 }
 
-                effects.SetElement(entry, suffix, default);
+                joins.Effects.SetElement(entry, suffix, default);
             }
 
-            commit.Conclude(effects, ChangeCause.Peer);
+            if (scan.Overwrite is { } overwrite)
+            {
+                new OverwriteJoins(data, context, reader, joins).ReplaceElements(entry, isCovered[false], new OverwriteRecord(overwrite));
+            }
+
+            commit.Conclude(joins.Effects, ChangeCause.Peer);
         }
         catch (OutOfMemoryException e)
         {
@@ -113,6 +154,6 @@ internal sealed class DeleteSweep(
     }
 
     private bool IsCurrent(KeyEntry entry) =>
-        entry is { IsDropped: false, Elements.IsPaged: true } && !data.Unswept.IsStale(entry) &&
+        entry is { IsDropped: false, Elements: not null } && !data.Unswept.IsStale(entry) &&
         (context.Presence.IsHeld(entry.Partition) || !context.Presence.IsWhole(entry.Partition));
 }

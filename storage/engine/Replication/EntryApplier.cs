@@ -213,6 +213,7 @@ internal sealed class EntryApplier(
     {
         bool mayScan = Preload.Replaced is not null;
         bool hasMoved = false;
+        long resetBytes = 0;
         JournalEntry.RecordEnumerator records = entry.Records;
         while (records.MoveNext())
         {
@@ -233,9 +234,9 @@ internal sealed class EntryApplier(
             }
 
             // A rename compares its keys before the join.
-            if (key is null && entry.Count > 1 && _renames.Count == 0)
+            if (entry.Count > 1 && _renames.Count == 0 && Preload.IsLastMissing(records.Name))
             {
-                Preload.NoteRemovals(records);
+                Preload.NoteRemovals(RemovedBy(records));
             }
 
             mayScan |= data.Types.KindOf(records.Tag) is not null && data.Resets.MayAffect(records.Partition, records.Name, records.Delta);
@@ -244,25 +245,47 @@ internal sealed class EntryApplier(
                 Preload.NeedPages(key, records.Delta);
             }
 
-            if (key is { Elements.IsPaged: true } &&
-                records.Tag != RangeTombstone.Tag && !JournalEntry.IsMoment(records, out _) && !OverwriteRecord.IsOfElements(records))
+            if (records.Tag == JournalEntry.ClearTag)
+            {
+                mayScan |= key is not null && !JournalEntry.IsMoment(records, out _) && !OverwriteRecord.IsOfElements(records) &&
+                    DeclareDelete(key, records, ref resetBytes);
+            }
+            else if (key is { Elements.IsPaged: true } && records.Tag != RangeTombstone.Tag)
             {
                 mayScan |= _joins.ConcernsWholeKey(records.Tag) || _joins.MayScan(key);
-                if (records.Tag == JournalEntry.ClearTag)
-                {
-                    Preload.NeedSurvivors(key, OverwriteRecord.Is(records.Tag, records.Element)
-                        ? OverwriteJoins.Settled(context, records.Partition, new OverwriteRecord(records.Element))
-                        : VersionVector.Read(records.Delta, out _));
-                }
-                else
-                {
-                    Preload.NeedRecord(key, _joins.SuffixOf(records));
-                }
+                Preload.NeedRecord(key, _joins.SuffixOf(records));
             }
         }
 
         return mayScan;
     }
+
+    /// <summary>A blind write leaves it to the owners to reset counters. They sweep the keys whose resets exceed the working memory.</summary>
+    /// <returns>Whether joining it may take long.</returns>
+    private bool DeclareDelete(KeyEntry key, in JournalEntry.RecordEnumerator record, ref long resetBytes)
+    {
+        bool resets = key.Elements is { HasCounters: true } && OverwriteRecord.Is(record.Tag, record.Element);
+        resetBytes += resets ? LargeKeyLimits.CostOf(key.Elements!) : 0;
+        bool sweeps = resets && resetBytes > Limits.WorkingBytes(data.Memory.BytesMax);
+        if (!sweeps && !Preload.NeedsScan(key))
+        {
+            return false;
+        }
+
+        Preload.NeedSurvivors(key, VectorOfDelete(record), sweeps ? record.Element.ToArray() : null);
+        return true;
+    }
+
+    private VersionVector VectorOfDelete(in JournalEntry.RecordEnumerator record) =>
+        OverwriteRecord.Is(record.Tag, record.Element) && !OverwriteRecord.IsOfElements(record)
+            ? OverwriteJoins.Settled(context, record.Partition, new OverwriteRecord(record.Element))
+            : VersionVector.Read(record.Delta, out _);
+
+    /// <summary>The newest write of each origin that a record removes from its whole key.</summary>
+    private IEnumerable<Dot> RemovedBy(in JournalEntry.RecordEnumerator record) =>
+        record.Tag == JournalEntry.ClearTag ? VectorOfDelete(record).Entries.Select(static seen => new Dot(seen.Value, seen.Key))
+        : record.Tag == data.Types.Single?.Kind.Tag && !CellCodec.IsPatch(record.Delta) ? CellCodec.Read(record.Delta).Dots.Select(static dot => dot.Dot)
+        : [];
 
     private void Join(in ReplicatedEntry entry)
     {

@@ -62,6 +62,21 @@ internal sealed class OverwriteJoins(KeyspaceData data, CausalContext context, C
         }
     }
 
+    /// <summary>Applies the record of a whole key to some of its elements.</summary>
+    public void ReplaceElements(KeyEntry entry, IEnumerable<StoredElement> elements, in OverwriteRecord overwrite)
+    {
+        Stamp stamp = overwrite.Stamp;
+        foreach ((byte[] suffix, RecordState state) in elements.Where(record => !IsNewer(record.State, stamp)).ToList())
+        {
+            if (!entry.Elements!.Knows(suffix))
+            {
+                entry.Elements.Load(suffix, state);
+            }
+
+            Replace(entry, suffix, state, overwrite);
+        }
+    }
+
     private static RecordKind ReadKind(KeyTypeCatalog types, ref RecordReader names) =>
         types.KindOf(names.ReadByte()) is { } kind && kind != types.Single?.Kind
             ? kind
@@ -82,17 +97,7 @@ internal sealed class OverwriteJoins(KeyspaceData data, CausalContext context, C
         }
 
         joins.ClearKey(entry, Settled(context, entry.Partition, overwrite));
-        Stamp stamp = overwrite.Stamp;
-        foreach ((byte[] suffix, RecordState state) in _ranges.ElementsOf(entry).Where(record => !IsNewer(record.State, stamp)).ToList())
-        {
-            if (!entry.Elements.Knows(suffix))
-            {
-                entry.Elements.Load(suffix, state);
-            }
-
-            Replace(entry, suffix, state, overwrite);
-        }
-
+        ReplaceElements(entry, _ranges.ElementsOf(entry), overwrite);
         Replace(entry, [StorageKeys.RegisterTag], entry.Elements.Register, overwrite);
     }
 

@@ -1,6 +1,5 @@
 using System.Runtime.InteropServices;
 using Marekvs.Abstractions.Crdt;
-using Marekvs.Storage.Engine.Journal;
 using Marekvs.Storage.Engine.Resident;
 
 namespace Marekvs.Storage.Engine.Replication;
@@ -38,6 +37,8 @@ internal sealed class Preload(KeyspaceData data, ColdReader reader)
     /// <summary>The scans that the last <see cref="Load"/> has made.</summary>
     public IReadOnlyList<DeleteScan> NewScans { get; private set; } = [];
 
+    private long WorkingBytes => Abstractions.Limits.WorkingBytes(data.Memory.BytesMax);
+
     private CallSupplies Supplies => _supplies ??= new CallSupplies();
 
     /// <returns>The key, or null if it is absent or has to be loaded.</returns>
@@ -54,10 +55,12 @@ internal sealed class Preload(KeyspaceData data, ColdReader reader)
         return isMissing ? null : entry;
     }
 
-    /// <summary>Allows the key that was just needed to be <see cref="Replaced"/> by this record and those adjacent to it.</summary>
-    public void NoteRemovals(in JournalEntry.RecordEnumerator record)
+    public bool IsLastMissing(ReadOnlySpan<byte> name) => _keys is [.., var last] && name.SequenceEqual(last.Key.Name);
+
+    /// <summary>Allows the last missing key to be <see cref="Replaced"/>: its writes up to these are about to be removed.</summary>
+    public void NoteRemovals(IEnumerable<Dot> removed)
     {
-        foreach (Dot dot in IsLastMissing(record.Name) ? ReplacedKeys.RemovedBy(data.Types, record) : [])
+        foreach (Dot dot in removed)
         {
             (CollectionsMarshal.AsSpan(_keys)[^1].Removed ??= new VersionVector()).Raise(dot.Origin, dot.Stamp);
         }
@@ -145,14 +148,20 @@ internal sealed class Preload(KeyspaceData data, ColdReader reader)
         return true;
     }
 
-    /// <summary>Needs the stored elements of a paged collection that survive a delete.</summary>
-    public void NeedSurvivors(KeyEntry entry, VersionVector delete)
+    /// <summary>Needs the elements of a paged or large collection that survive a delete.</summary>
+    /// <param name="entry">The key.</param>
+    /// <param name="delete">The vector of the delete.</param>
+    /// <param name="overwrite">See <see cref="DeleteScan.Overwrite"/>.</param>
+    public void NeedSurvivors(KeyEntry entry, VersionVector delete, byte[]? overwrite = null)
     {
-        if (!_deletes.ContainsKey(entry))
+        if ((overwrite is not null || NeedsScan(entry)) && !_deletes.ContainsKey(entry))
         {
-            _deletes.Add(entry, new DeleteScan(PinRange(entry, from: [], to: null, bytesMax: 0), delete));
+            _deletes.Add(entry, new DeleteScan(PinRange(entry, from: [], to: null, bytesMax: 0), delete) { Overwrite = overwrite });
         }
     }
+
+    /// <summary>Whether a key is a paged or large collection.</summary>
+    public bool NeedsScan(KeyEntry entry) => entry.Elements is { } elements && (elements.IsPaged || LargeKeyLimits.CostOf(elements) > WorkingBytes);
 
     /// <returns>The result of <see cref="NeedSurvivors"/>, if it still holds.</returns>
     public DeleteScan? FindSurvivors(KeyEntry entry, VersionVector delete) =>
@@ -164,7 +173,7 @@ internal sealed class Preload(KeyspaceData data, ColdReader reader)
     {
         foreach ((ColdKey key, VersionVector? removed) in _keys)
         {
-            bool isFull = LoadedBytes > Abstractions.Limits.WorkingBytes(data.Memory.BytesMax);
+            bool isFull = LoadedBytes > WorkingBytes;
             bool isLeftOut = Replaced?.Contains(key.Hash) == true ||
                 (isFull && removed is not null && (Replaced ??= new ReplacedKeys(data, reader)).TryAdd(key, removed));
             LoadedBytes += isLeftOut ? 0 : reader.Load(isFull ? key.HeadOnly() : key, Supplies).AccountedCost;
@@ -207,8 +216,6 @@ internal sealed class Preload(KeyspaceData data, ColdReader reader)
         (_supplies, Loads, LoadedBytes, NewScans, Replaced) = (null, 0, 0, [], null);
         ClearNeeds();
     }
-
-    private bool IsLastMissing(ReadOnlySpan<byte> name) => _keys is [.., var last] && name.SequenceEqual(last.Key.Name);
 
     private ElementPageRequest PinRange(KeyEntry entry, byte[] from, byte[]? to, int bytesMax)
     {

@@ -21,12 +21,6 @@ internal sealed class ReplacedKeys(KeyspaceData data, ColdReader reader)
 
     private long WorkingBytes => Limits.WorkingBytes(data.Memory.BytesMax);
 
-    /// <summary>The writes that a record removes from its key, as far as the record alone says so.</summary>
-    public static IEnumerable<Dot> RemovedBy(KeyTypeCatalog types, in JournalEntry.RecordEnumerator record) =>
-        record.Tag == JournalEntry.ClearTag ? VersionVector.Read(record.Delta, out _).Entries.Select(static seen => new Dot(seen.Value, seen.Key))
-        : record.Tag == types.Single?.Kind.Tag && !CellCodec.IsPatch(record.Delta) ? CellCodec.Read(record.Delta).Dots.Select(static dot => dot.Dot)
-        : [];
-
     public bool Contains(ulong hash) => _hashes.Contains(hash);
 
     /// <summary>Reads a key without keeping it, which also warms the caches for the join.</summary>
@@ -34,7 +28,7 @@ internal sealed class ReplacedKeys(KeyspaceData data, ColdReader reader)
     public bool TryAdd(in ColdKey key, VersionVector removed)
     {
         KeyEntry stored = reader.Keys.Read(key.HeadOnly());
-        return stored.Value.LiveDots().All(removed.Covers) && stored.Elements is not { IsPaged: true } &&
+        return stored.Value.LiveDots().All(removed.Covers) && stored.Elements is not ({ IsPaged: true } or { HasCounters: true }) &&
             (stored.Elements is null || reader.ElementsOf(stored).SelectMany(static element => element.State.LiveDots()).All(removed.Covers)) &&
             _hashes.Add(key.Hash);
     }

@@ -86,6 +86,48 @@ public sealed class ConcurrentDeleteTests : IAsyncDisposable
         _sites.AssertSame();
     }
 
+    /// <summary>One change would hold an undo step per element. Each step of a sweep raises the key's version.</summary>
+    [TestMethod]
+    public void Delete_OfAResidentKeyWithManyConcurrentElements_GoesInSteps()
+    {
+        B.Keyspace.MemoryMax = 32 * Budget;
+        Sites.Pull(B, A);
+        Add(B, "new", Added);
+        A.Run("DEL z");
+        Resident.KeyEntry key = B.Keyspace.Data.Shards[0].Find(B.Keyspace.Data.HashOf("z"u8), "z"u8)!;
+        Assert.IsFalse(key.Elements!.IsPaged);
+        long version = key.Version;
+
+        ApplyStream(B, A);
+
+        Assert.IsGreaterThan(version + 10, key.Version);
+        Assert.AreEqual(Resp.Integer(Added), B.Run("ZCARD z"));
+    }
+
+    [TestMethod]
+    [DataRow("DEL", 1, "", true)]
+    [DataRow("DEL", 80, "", false)]
+    [DataRow("SET", 1, " v", false)]
+    public async Task BlindWrite_OverManyCounters_StaysWithinTheBudget(string command, int keys, string value, bool crashes)
+    {
+        Sites.Pull(B, A);
+        for (int member = 0; member < Members; member++)
+        {
+            B.Run($"ZINCRBY c{member % keys} 1 {member:D400}");
+        }
+
+        string names = string.Join(' ', Enumerable.Range(0, keys).Select(static key => $"c{key}"));
+        BlindWriter.Run(A, owner: B, $"{command} {names}{value}");
+        long peak = 0;
+        ((SortedStore)B.Store).AfterCommit = () => peak = Math.Max(peak, B.Keyspace.Data.Shards[0].ResidentBytes);
+        ApplyStream(B, A);
+        ((SortedStore)B.Store).AfterCommit = null;
+
+        Assert.IsLessThan(3 * Budget, Math.Max(peak, B.Keyspace.Data.Shards[0].ResidentBytes));
+        await (crashes ? CrashAsync(B) : Task.CompletedTask);
+        Assert.AreEqual(value.Length == 0 ? "*0\r\n" : Resp.Bulk("v"), B.Run(value.Length == 0 ? $"ZUNION {keys} {names}" : "GET c0"));
+    }
+
     [TestMethod]
     [DataRow("state")]
     [DataRow("state other")]

@@ -44,6 +44,8 @@ internal sealed class FakeLeases : IKeyLeases
     /// <summary>Whether sweeps spare all keys.</summary>
     public bool KeepsCopies { get; init; }
 
+    public IBlindWrites? BlindWrites { get; init; }
+
     private IReplica Owner => _owner.Keyspace;
 
     private IReplica Copier => _copier.Keyspace;

@@ -44,6 +44,22 @@ public sealed class WideEntryTests
         sites.AssertSame();
     }
 
+    [TestMethod]
+    [DataRow("MSET", " 1", "$1\r\n1\r\n")]
+    [DataRow("DEL", "", "$-1\r\n")]
+    public async Task BlindWrite_OfManyColdKeys_IsAppliedNearTheBudget(string command, string value, string expected)
+    {
+        await using var sites = new Sites(2, new RunnerSettings(MemoryMax: Budget));
+        string[] keys = [.. Enumerable.Range(0, 1000).Select(static key => $"k{key}")];
+        sites.B.Connection.RunArguments(["MSET", .. keys.SelectMany(static key => (string[])[key, new string('x', 8000)])]);
+        await sites.B.ReopenAsync();
+
+        BlindWriter.Run(sites.A, owner: sites.B, $"{command} {string.Join(' ', keys.Select(key => key + value))}");
+        AssertNearBudget(sites.B, () => Assert.AreEqual(ApplyOutcome.Applied, Sites.Pull(sites.B, sites.A)));
+
+        Array.ForEach(keys, key => Assert.AreEqual(expected, sites.B.Run($"GET {key}")));
+    }
+
     /// <summary>Running out of memory during the join would end the node.</summary>
     [TestMethod]
     public async Task Overwrite_OfConcurrentValues_LoadsThemBeforeItIsJournaled()
