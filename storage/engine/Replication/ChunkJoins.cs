@@ -345,7 +345,7 @@ internal sealed class ChunkJoins(
             }
 
             // If many elements survive such a delete, as counters do, it would remove all others one by one, in one step.
-            bool survives = state.HasCounter || (_maySplit && elements.IsPaged && !state.Cleared(seen).IsEmpty);
+            bool survives = state.HasCounter || (_maySplit && Preload.NeedsScan(entry) && !state.Cleared(seen).IsEmpty);
             if (survives && ++survivors > data.ResidentElementsMax)
             {
                 return null;
@@ -440,6 +440,7 @@ internal sealed class ChunkJoins(
 
             context.Clock.Observe(_newest);
             entry ??= data.Resident.GetOrAdd(partition, chunk.Name);
+            long deadline = entry.Deadline;
             bool wasExpired = entry is { HasContent: true, Deadline: not Cell.NoDeadline } && entry.IsExpired(context.Times.Read().Passed);
             for (int i = 0; i < _changes.Count; i++)
             {
@@ -453,7 +454,7 @@ internal sealed class ChunkJoins(
                 TransactionTracking.AddRepaired(context, entry, state);
             }
 
-            _joins.ConcludeLate(entry);
+            _joins.ConcludeLate(entry, deadline, _newest);
             if (wasExpired && !entry.HasContent)
             {
                 // The peer removed the expired key before this node did.

@@ -46,12 +46,18 @@ internal sealed class PassedDeadlines(KeyspaceData data, CausalContext context, 
         }
     }
 
+    /// <summary>Whether a join into a large collection has neither shortened its life nor written after its deadline. A lagging replica
+    /// gets many such writes, and must not search the collection for each.</summary>
+    public bool BringsNothingNewer(KeyEntry entry, long deadlineBefore, Stamp newest) =>
+        deadlineBefore != Cell.NoDeadline && entry.Deadline >= deadlineBefore && newest.UnixMilliseconds < entry.Deadline && IsLarge(entry);
+
     /// <summary>Something was joined.</summary>
     /// <param name="entry">The key.</param>
     /// <param name="then">When it was written.</param>
     /// <param name="now">Unix milliseconds.</param>
     /// <param name="effects">What goes.</param>
-    public void Conclude(KeyEntry entry, long then, long now, CallEffects effects)
+    /// <param name="hasNothingNewer">See <see cref="BringsNothingNewer"/>.</param>
+    public void Conclude(KeyEntry entry, long then, long now, CallEffects effects, bool hasNothingNewer = false)
     {
         if (entry.Doubt is not null && entry.GivenDeadline > now)
         {
@@ -77,7 +83,9 @@ internal sealed class PassedDeadlines(KeyspaceData data, CausalContext context, 
 
         Cell value = entry.Value.ToCell();
         bool isValueKept = value.DropOlderThan(deadline, entry.DeadlineGivenAt);
-        List<StoredElement> kept = entry.Elements is { IsVisible: true } ? NewerThan(deadline, entry) : [];
+        List<StoredElement> kept = entry.Elements is { IsVisible: true } && (isValueKept || !hasNothingNewer)
+            ? [.. NewerThan(deadline, entry).Take(isFinal ? int.MaxValue : 1)]
+            : [];
         if (!isValueKept && kept.Count == 0)
         {
             // All of it is hidden already and goes when its time has come.
@@ -137,6 +145,8 @@ internal sealed class PassedDeadlines(KeyspaceData data, CausalContext context, 
     public RecordState Shown(KeyEntry entry, byte tag, in RecordState state) =>
         entry.Doubt is { } ending && data.Types.CanHide(tag) ? state.Hiding(ending) : state;
 
+    private bool IsLarge(KeyEntry entry) => entry.Elements is { } elements && (elements.IsPaged || elements.Tree.Count > data.ResidentElementsMax);
+
     private bool IsListed(KeyEntry entry) => data.Tombstones.Has(new Tombstone(entry, Tombstones.Late));
 
     private void NoteLate(KeyEntry entry, CallEffects effects)
@@ -180,7 +190,7 @@ internal sealed class PassedDeadlines(KeyspaceData data, CausalContext context, 
         }
     }
 
-    /// <summary>Hides what a deadline ended, or shows it again. What is larger than memory is shown whole.</summary>
+    /// <summary>Hides what a deadline ended, or shows it again. A paged collection is shown whole, as is one that is too large to rewrite.</summary>
     private void Show(KeyEntry entry, CellEnding? ending, CallEffects effects)
     {
         RecordState value = entry.Value.Hiding(ending);
@@ -189,7 +199,8 @@ internal sealed class PassedDeadlines(KeyspaceData data, CausalContext context, 
             effects.SetValue(entry, data.Types.Single!.Kind.Tag, value);
         }
 
-        if (entry.Elements is not { } elements || (ending is not null && elements.IsPaged))
+        if (entry.Elements is not { } elements || (ending is not null &&
+            (elements.IsPaged || (IsLarge(entry) && LargeKeyLimits.CostOf(elements) > Abstractions.Limits.WorkingBytes(data.Memory.BytesMax)))))
         {
             return;
         }
@@ -210,18 +221,15 @@ internal sealed class PassedDeadlines(KeyspaceData data, CausalContext context, 
 
     private bool IsFinal(KeyEntry entry, long deadline) => deadline <= context.ReapedThroughOf(entry);
 
-    private List<StoredElement> NewerThan(long deadline, KeyEntry entry)
+    private IEnumerable<StoredElement> NewerThan(long deadline, KeyEntry entry)
     {
-        var newer = new List<StoredElement>();
-        foreach ((byte[] suffix, RecordState state) in reader.ElementsOf(entry))
+        foreach ((byte[] suffix, RecordState state) in new KeyRange(data, reader).ElementsOf(entry))
         {
             Cell cell = state.ToCell();
             if (cell.DropOlderThan(deadline, entry.DeadlineGivenAt))
             {
-                newer.Add(new StoredElement(suffix, RecordState.From(cell)));
+                yield return new StoredElement(suffix, RecordState.From(cell));
             }
         }
-
-        return newer;
     }
 }

@@ -65,6 +65,7 @@ internal sealed class RecordJoins(
         }
 
         _isReplay = isReplay;
+        long deadline = entry.Deadline;
         long then = Math.Min(_moment, stamp.UnixMilliseconds);
         if (OverwriteRecord.Is(record.Tag, record.Element))
         {
@@ -83,7 +84,7 @@ internal sealed class RecordJoins(
 
         if (!isReplay)
         {
-            _deadlines.Conclude(entry, then, Math.Max(context.Times.Read().Passed, then), Effects);
+            _deadlines.Conclude(entry, then, Math.Max(context.Times.Read().Passed, then), Effects, _deadlines.BringsNothingNewer(entry, deadline, stamp));
         }
     }
 
@@ -115,8 +116,8 @@ internal sealed class RecordJoins(
         entry.IsExpired(context.LatestAcceptable.UnixMilliseconds);
 
     /// <summary>Concludes the join of records that are no entry's: however old they are, they come now.</summary>
-    public void ConcludeLate(KeyEntry entry) =>
-        _deadlines.Conclude(entry, then: 0, context.Times.Read().Passed, Effects);
+    public void ConcludeLate(KeyEntry entry, long deadlineBefore, Stamp newest) =>
+        _deadlines.Conclude(entry, then: 0, context.Times.Read().Passed, Effects, _deadlines.BringsNothingNewer(entry, deadlineBefore, newest));
 
     /// <summary>Notes what an entry says that lies beyond the applied vector.</summary>
     /// <param name="record">A record of the entry.</param>

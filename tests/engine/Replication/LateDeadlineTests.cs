@@ -63,6 +63,59 @@ public sealed class LateDeadlineTests
         Assert.AreEqual(0, KeysOf(sites.A));
     }
 
+    [TestMethod]
+    [DataRow(false)]
+    [DataRow(true)]
+    public async Task LateWrites_ToAnExpiredLargeCollection_DoNotScanItEach(bool isRepair)
+    {
+        const int Elements = 2000;
+        await using var sites = new Sites(2, new RunnerSettings(ResidentElementsMax: 16));
+        sites.A.Connection.RunTransaction(Enumerable.Range(0, Elements).Select(static i => (string[])["BAG.PUT", "bag", $"{i}", "v"]));
+        sites.A.Run("PEXPIRE bag 100");
+        sites.PullAll();
+        await sites.B.Keyspace.ReloadAsync();
+        for (int i = 0; i < 50; i++)
+        {
+            sites.A.Advance(1);
+            sites.A.Run($"BAG.PUT bag {i * 37} late");
+            sites.A.Run("PEXPIRE bag 100");
+        }
+
+        sites.B.Advance(200);
+        long before = ((SortedStore)sites.B.Store).RowsRead;
+        if (isRepair)
+        {
+            Sites.Exchange(sites.B, sites.A);
+        }
+        else
+        {
+            Sites.Pull(sites.B, sites.A);
+        }
+
+        Assert.IsLessThan(5 * Elements, ((SortedStore)sites.B.Store).RowsRead - before);
+        sites.AssertSame();
+        Assert.AreEqual(":0\r\n", sites.B.Run("EXISTS bag"));
+    }
+
+    /// <summary>Hiding the older elements would take many times their memory, so they are shown until the deadline is final.</summary>
+    [TestMethod]
+    public async Task Deadline_OfALargeResidentCollection_IsDoubtedWithoutRewritingIt()
+    {
+        await using var sites = new Sites(2, new RunnerSettings(MemoryMax: 4 * 1024 * 1024));
+        sites.A.Connection.RunTransaction(Enumerable.Range(0, 5000).Select(static i => (string[])["BAG.PUT", "bag", $"{i}", "v"]));
+        sites.PullAll();
+        sites.B.Run("PEXPIRE bag 100");
+        sites.A.Advance(200);
+        sites.A.Run("BAG.PUT bag after v");
+
+        Sites.Pull(sites.A, sites.B);
+
+        Assert.AreEqual(":5001\r\n", sites.A.Run("BAG.COUNT bag"));
+        sites.A.Cluster.StableThrough = static (_, now) => now;
+        await sites.A.Keyspace.TickAsync();
+        Expect(sites.A, "after");
+    }
+
     /// <summary>B gives a bag a deadline and C, which knows, deletes the bag in time. A has heard of neither, and then of
     /// the deadline alone.</summary>
     private static async Task<Sites> HearLateAsync(bool restarts)
