@@ -23,6 +23,8 @@ namespace Marekvs.Storage.Engine.Replication;
 /// </remarks>
 internal sealed class PassedDeadlines(KeyspaceData data, CausalContext context, ColdReader reader)
 {
+    private long WorkingBytes => Abstractions.Limits.WorkingBytes(data.Memory.BytesMax);
+
     /// <summary>Something newer is about to be joined. Expiry is not journaled, and an old time to live must not attach to
     /// what came after it.</summary>
     /// <param name="entry">The key.</param>
@@ -83,16 +85,16 @@ internal sealed class PassedDeadlines(KeyspaceData data, CausalContext context, 
 
         Cell value = entry.Value.ToCell();
         bool isValueKept = value.DropOlderThan(deadline, entry.DeadlineGivenAt);
-        List<StoredElement> kept = entry.Elements is { IsVisible: true } && (isValueKept || !hasNothingNewer)
-            ? [.. NewerThan(deadline, entry).Take(isFinal ? int.MaxValue : 1)]
+        List<StoredElement>? kept = entry.Elements is { IsVisible: true } && (isValueKept || !hasNothingNewer)
+            ? NewerThan(deadline, entry, bytesMax: isFinal ? WorkingBytes : 0)
             : [];
-        if (!isValueKept && kept.Count == 0)
+        if (!isValueKept && kept is [])
         {
             // All of it is hidden already and goes when its time has come.
             return;
         }
 
-        if (!isFinal)
+        if (!isFinal || kept is null)
         {
             Doubt(entry, effects);
             effects.Tombstones.Add((entry, Tombstones.Late));
@@ -112,7 +114,7 @@ internal sealed class PassedDeadlines(KeyspaceData data, CausalContext context, 
         }
     }
 
-    /// <summary>Ends the doubt in a deadline when nobody can have cancelled it unheard.</summary>
+    /// <summary>Ends the doubt in a deadline when nobody can have cancelled it unheard, unless that takes an <see cref="ExpirySweep"/>.</summary>
     /// <param name="entry">The key that something came late to.</param>
     /// <param name="effects">What goes.</param>
     /// <returns>Whether the key has to be looked at again.</returns>
@@ -200,7 +202,7 @@ internal sealed class PassedDeadlines(KeyspaceData data, CausalContext context, 
         }
 
         if (entry.Elements is not { } elements || (ending is not null &&
-            (elements.IsPaged || (IsLarge(entry) && LargeKeyLimits.CostOf(elements) > Abstractions.Limits.WorkingBytes(data.Memory.BytesMax)))))
+            (elements.IsPaged || (IsLarge(entry) && LargeKeyLimits.CostOf(elements) > WorkingBytes))))
         {
             return;
         }
@@ -221,15 +223,24 @@ internal sealed class PassedDeadlines(KeyspaceData data, CausalContext context, 
 
     private bool IsFinal(KeyEntry entry, long deadline) => deadline <= context.ReapedThroughOf(entry);
 
-    private IEnumerable<StoredElement> NewerThan(long deadline, KeyEntry entry)
+    /// <returns>Null if rewriting them would take more than the given memory.</returns>
+    private List<StoredElement>? NewerThan(long deadline, KeyEntry entry, long bytesMax)
     {
+        var newer = new List<StoredElement>();
         foreach ((byte[] suffix, RecordState state) in new KeyRange(data, reader).ElementsOf(entry))
         {
             Cell cell = state.ToCell();
             if (cell.DropOlderThan(deadline, entry.DeadlineGivenAt))
             {
-                yield return new StoredElement(suffix, RecordState.From(cell));
+                newer.Add(new StoredElement(suffix, RecordState.From(cell)));
+                bytesMax -= LargeKeyLimits.RecordCost + KeyRange.CostOf(newer[^1]);
+                if (bytesMax < 0)
+                {
+                    return null;
+                }
             }
         }
+
+        return newer;
     }
 }

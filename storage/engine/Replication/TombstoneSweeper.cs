@@ -22,15 +22,26 @@ internal sealed class TombstoneSweeper(
     /// <summary>A round ends when so many records had to stay: the others will hardly do better.</summary>
     private const int KeptPerRoundMax = 2000;
 
+    private const int SweepStepsPerRound = 32;
+
     private readonly CallEffects _effects = new(data, tombstones);
     private readonly PassedDeadlines _deadlines = new(data, context, reader);
     private readonly Preload _preload = new(data, reader);
+    private readonly Dictionary<KeyEntry, ExpirySweep> _sweeps = [];
     private RemovalSweeper? _removals;
 
     /// <summary>One round, in which no record has more than one turn.</summary>
     /// <exception cref="StorageException">The store failed.</exception>
     public void Sweep()
     {
+        foreach ((KeyEntry entry, ExpirySweep sweep) in _sweeps)
+        {
+            if (!Advance(entry, sweep))
+            {
+                _sweeps.Remove(entry);
+            }
+        }
+
         int kept = 0;
         for (int left = data.Tombstones.Count;
             left > 0 && kept < KeptPerRoundMax && data.Tombstones.TryTakeTurn(out Tombstone record);
@@ -105,20 +116,7 @@ internal sealed class TombstoneSweeper(
         (KeyEntry entry, byte[] suffix) = record;
         if (Tombstones.IsLate(suffix))
         {
-            if (_deadlines.IsOpen(entry, _effects))
-            {
-                return true;
-            }
-
-            if (!entry.IsDropped)
-            {
-                // Its deadline may count again.
-                _effects.Touch(entry);
-            }
-
-            changes.Conclude(_effects, ChangeCause.Peer);
-
-            return false;
+            return _sweeps.ContainsKey(entry) || StaysLate(entry);
         }
 
         if (Tombstones.IsMark(suffix))
@@ -156,6 +154,47 @@ internal sealed class TombstoneSweeper(
         _effects.Set(entry, suffix, left);
         changes.Conclude(_effects, ChangeCause.Upkeep);
         return IsHidden(record, left);
+    }
+
+    private bool StaysLate(KeyEntry entry)
+    {
+        if (_deadlines.IsOpen(entry, _effects))
+        {
+            return true;
+        }
+
+        if (!entry.IsDropped)
+        {
+            // Its deadline may count again.
+            _effects.Touch(entry);
+        }
+
+        changes.Conclude(_effects, ChangeCause.Peer);
+        return entry.Doubt is { } ending && _sweeps.TryAdd(entry, new ExpirySweep(data, reader, entry, ending));
+    }
+
+    /// <summary>Advances a sweep until its changes need a checkpoint.</summary>
+    /// <returns>False if it has ended.</returns>
+    private bool Advance(KeyEntry entry, ExpirySweep sweep)
+    {
+        Shard shard = data.ShardOf(entry.Partition);
+        for (int step = 0; step < SweepStepsPerRound; step++)
+        {
+            lock (shard.Lock)
+            {
+                if (!sweep.IsRunning || data.Unswept.IsStale(entry) || data.Memory.FillsBatch(shard, entry.Partition))
+                {
+                    return sweep.IsRunning;
+                }
+
+                sweep.Step(_effects);
+                changes.Conclude(_effects, ChangeCause.Peer);
+            }
+
+            shard.Queue.GiveWay();
+        }
+
+        return true;
     }
 
     /// <summary>Moves resets that have to wait to the store, so that the table has room for those that go at once.</summary>

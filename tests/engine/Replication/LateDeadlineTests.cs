@@ -116,6 +116,37 @@ public sealed class LateDeadlineTests
         Expect(sites.A, "after");
     }
 
+    [TestMethod]
+    [DataRow(false)]
+    [DataRow(true)]
+    public async Task Deadline_WithMoreNewerElementsThanMemory_RemovesTheOlderInSteps(bool restarts)
+    {
+        const int Budget = 1024 * 1024;
+        await using var sites = new Sites(2, new RunnerSettings(Shards: 1, MemoryMax: Budget));
+        void add(int first) => Enumerable.Range(first, 4000).ToList().ForEach(i => sites.A.Run($"BAG.PUT bag {i} {i:D1000}"));
+        sites.B.Run("BAG.PUT bag old v");
+        sites.PullAll();
+        add(first: 0);
+        sites.B.Run("PEXPIRE bag 100");
+        sites.A.Advance(200);
+        add(first: 3000);
+        Sites.Pull(sites.A, sites.B);
+
+        for (int round = 0; round < 50 && sites.A.Keyspace.Data.Tombstones.Count > 0; round++)
+        {
+            await (restarts && round == 1 ? RestartAsync(sites.A) : sites.A.Keyspace.CheckpointAsync());
+            sites.A.Cluster.StableThrough = static (_, now) => now;
+            await sites.A.Keyspace.TickAsync();
+            Assert.IsLessThan(3 * Budget, sites.A.Keyspace.Data.Shards[0].ResidentBytes);
+            Assert.IsTrue(round > 0 || sites.A.Keyspace.Data.Tombstones.Count > 0, "One round is not enough.");
+        }
+
+        await sites.A.ReopenAsync();
+        Assert.AreEqual(":4000\r\n", sites.A.Run("BAG.COUNT bag"));
+        Assert.AreEqual("$-1\r\n", sites.A.Run("BAG.GET bag 2999"));
+        Assert.AreEqual(":-1\r\n", sites.A.Run("PTTL bag"));
+    }
+
     /// <summary>B gives a bag a deadline and C, which knows, deletes the bag in time. A has heard of neither, and then of
     /// the deadline alone.</summary>
     private static async Task<Sites> HearLateAsync(bool restarts)
