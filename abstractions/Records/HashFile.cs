@@ -55,7 +55,7 @@ internal sealed class HashFile(Stream scratch, long directoryBytes) : IDisposabl
         return found == 0;
     }
 
-    /// <summary>In the order of the file, which does not depend on the process's hash seed.</summary>
+    /// <summary>In the order of the file.</summary>
     public IEnumerable<KeyValuePair<byte[], byte[]>> ReadAll()
     {
         for (long at = FirstRecord; at < _end;)
@@ -71,12 +71,7 @@ internal sealed class HashFile(Stream scratch, long directoryBytes) : IDisposabl
 
     public void Dispose() => _file.Dispose();
 
-    private static uint HashOf(ReadOnlySpan<byte> key)
-    {
-        HashCode hash = default;
-        hash.AddBytes(key);
-        return (uint)hash.ToHashCode();
-    }
+    private static uint HashOf(ReadOnlySpan<byte> key) => (uint)BytesComparer.Instance.GetHashCode(key);
 
     /// <summary>By the high bits; the trees branch on the low ones.</summary>
     private ref long BucketOf(uint hash) => ref _buckets[(hash * (ulong)_buckets.Length) >> 32];

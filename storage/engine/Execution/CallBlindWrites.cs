@@ -80,7 +80,6 @@ internal sealed class CallBlindWrites(
             _completed++;
         }
 
-
         _keys.Add(new KeyName(key.Partition, key.Name.ToArray()));
         return true;
     }

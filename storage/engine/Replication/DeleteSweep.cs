@@ -1,4 +1,3 @@
-using Marekvs.Abstractions;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Storage.Engine.Causality;
 using Marekvs.Storage.Engine.Execution;
@@ -18,8 +17,6 @@ internal sealed class DeleteSweep(
 
     private readonly KeyRange _ranges = new(data, reader);
 
-    private long WorkingBytes => Limits.WorkingBytes(data.Memory.BytesMax);
-
     /// <summary>Sweeps for the deletes that have just been scanned and need it. No lock shard is held.</summary>
     /// <exception cref="Abstractions.Storage.StorageException">The store failed.</exception>
     public void Run(Preload preload)
@@ -28,7 +25,7 @@ internal sealed class DeleteSweep(
         foreach (DeleteScan scan in preload.NewScans)
         {
             // A holder of the apply lock cannot wait for a checkpoint.
-            if (!applyLock.IsHeld && (scan.Overwrite is not null || (scan.IsResident ? IsCostlyInMemory(scan) : scan.CoveredBytes > WorkingBytes && LeavesMany(scan))))
+            if (!applyLock.IsHeld && NeedsSweep(scan))
             {
                 Sweep(scan);
                 hasSwept = true;
@@ -40,6 +37,9 @@ internal sealed class DeleteSweep(
             checkpoint();
         }
     }
+
+    private bool NeedsSweep(DeleteScan scan) => scan.Overwrite is not null ||
+        (scan.IsResident ? IsCostlyInMemory(scan) : scan.CoveredBytes > data.Memory.WorkingBytes && LeavesMany(scan));
 
     /// <summary>Whether many elements survive and many do not. It counts in steps, so that clients get the lock in between.</summary>
     private bool IsCostlyInMemory(DeleteScan scan)
@@ -64,7 +64,7 @@ internal sealed class DeleteSweep(
             }
         }
 
-        return survivors > data.ResidentElementsMax && coveredBytes > WorkingBytes;
+        return survivors > data.ResidentElementsMax && coveredBytes > data.Memory.WorkingBytes;
     }
 
     private bool LeavesMany(DeleteScan scan)

@@ -77,7 +77,14 @@ internal sealed class EntryApplier(
 
         _joins.Effects.Streamed = Stamp.Max(entry.Stamp, newest);
         isSkipped = mask == 0;
-        return isSkipped ? ApplyOutcome.Applied : HasMemoryFor(entry) ? TryApply(entry, mask, mayWait) : ApplyOutcome.NoRoom;
+        if (isSkipped)
+        {
+            // Repair may have overtaken it during the preload, which must not count for the next entry.
+            Preload.Release();
+            return ApplyOutcome.Applied;
+        }
+
+        return HasMemoryFor(entry) ? TryApply(entry, mask, mayWait) : ApplyOutcome.NoRoom;
     }
 
     private ApplyOutcome? TryApply(in ReplicatedEntry entry, ulong mask, bool mayWait)
@@ -266,7 +273,7 @@ internal sealed class EntryApplier(
     {
         bool resets = key.Elements is { HasCounters: true } && OverwriteRecord.Is(record.Tag, record.Element);
         resetBytes += resets ? LargeKeyLimits.CostOf(key.Elements!) : 0;
-        bool sweeps = resets && resetBytes > Limits.WorkingBytes(data.Memory.BytesMax);
+        bool sweeps = resets && resetBytes > data.Memory.WorkingBytes;
         if (!sweeps && !Preload.NeedsScan(key))
         {
             return false;

@@ -23,8 +23,6 @@ namespace Marekvs.Storage.Engine.Replication;
 /// </remarks>
 internal sealed class PassedDeadlines(KeyspaceData data, CausalContext context, ColdReader reader)
 {
-    private long WorkingBytes => Abstractions.Limits.WorkingBytes(data.Memory.BytesMax);
-
     /// <summary>Something newer is about to be joined. Expiry is not journaled, and an old time to live must not attach to
     /// what came after it.</summary>
     /// <param name="entry">The key.</param>
@@ -86,7 +84,7 @@ internal sealed class PassedDeadlines(KeyspaceData data, CausalContext context, 
         Cell value = entry.Value.ToCell();
         bool isValueKept = value.DropOlderThan(deadline, entry.DeadlineGivenAt);
         List<StoredElement>? kept = entry.Elements is { IsVisible: true } && (isValueKept || !hasNothingNewer)
-            ? NewerThan(deadline, entry, bytesMax: isFinal ? WorkingBytes : 0)
+            ? NewerThan(deadline, entry, bytesMax: isFinal ? data.Memory.WorkingBytes : 0)
             : [];
         if (!isValueKept && kept is [])
         {
@@ -202,7 +200,7 @@ internal sealed class PassedDeadlines(KeyspaceData data, CausalContext context, 
         }
 
         if (entry.Elements is not { } elements || (ending is not null &&
-            (elements.IsPaged || (IsLarge(entry) && LargeKeyLimits.CostOf(elements) > WorkingBytes))))
+            (elements.IsPaged || (IsLarge(entry) && LargeKeyLimits.CostOf(elements) > data.Memory.WorkingBytes))))
         {
             return;
         }

@@ -37,8 +37,6 @@ internal sealed class Preload(KeyspaceData data, ColdReader reader)
     /// <summary>The scans that the last <see cref="Load"/> has made.</summary>
     public IReadOnlyList<DeleteScan> NewScans { get; private set; } = [];
 
-    private long WorkingBytes => Abstractions.Limits.WorkingBytes(data.Memory.BytesMax);
-
     private CallSupplies Supplies => _supplies ??= new CallSupplies();
 
     /// <returns>The key, or null if it is absent or has to be loaded.</returns>
@@ -161,7 +159,7 @@ internal sealed class Preload(KeyspaceData data, ColdReader reader)
     }
 
     /// <summary>Whether a key is a paged or large collection.</summary>
-    public bool NeedsScan(KeyEntry entry) => entry.Elements is { } elements && (elements.IsPaged || LargeKeyLimits.CostOf(elements) > WorkingBytes);
+    public bool NeedsScan(KeyEntry entry) => entry.Elements is { } elements && (elements.IsPaged || LargeKeyLimits.CostOf(elements) > data.Memory.WorkingBytes);
 
     /// <returns>The result of <see cref="NeedSurvivors"/>, if it still holds.</returns>
     public DeleteScan? FindSurvivors(KeyEntry entry, VersionVector delete) =>
@@ -173,7 +171,7 @@ internal sealed class Preload(KeyspaceData data, ColdReader reader)
     {
         foreach ((ColdKey key, VersionVector? removed) in _keys)
         {
-            bool isFull = LoadedBytes > WorkingBytes;
+            bool isFull = LoadedBytes > data.Memory.WorkingBytes;
             bool isLeftOut = Replaced?.Contains(key.Hash) == true ||
                 (isFull && removed is not null && (Replaced ??= new ReplacedKeys(data, reader)).TryAdd(key, removed));
             LoadedBytes += isLeftOut ? 0 : reader.Load(isFull ? key.HeadOnly() : key, Supplies).AccountedCost;

@@ -1,4 +1,3 @@
-using Marekvs.Abstractions;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Storage.Engine.Journal;
 using Marekvs.Storage.Engine.Resident;
@@ -17,9 +16,7 @@ internal sealed class ReplacedKeys(KeyspaceData data, ColdReader reader)
     private long _heldBytes;
 
     /// <summary>About the memory that joining them takes.</summary>
-    public long NeededBytes => ((long)_hashes.Count * JoinedKeyBytes) + WorkingBytes;
-
-    private long WorkingBytes => Limits.WorkingBytes(data.Memory.BytesMax);
+    public long NeededBytes => ((long)_hashes.Count * JoinedKeyBytes) + data.Memory.WorkingBytes;
 
     public bool Contains(ulong hash) => _hashes.Contains(hash);
 
@@ -43,7 +40,7 @@ internal sealed class ReplacedKeys(KeyspaceData data, ColdReader reader)
             _heldBytes += reader.Load(new ColdKey(hash, record.Partition, record.Name.ToArray()).HeadOnly(), supplies: null, mayEvict: false).AccountedCost;
         }
 
-        bool isFull = _heldBytes > WorkingBytes;
+        bool isFull = _heldBytes > data.Memory.WorkingBytes;
         _heldBytes = isFull ? 0 : _heldBytes;
         return isFull;
     }

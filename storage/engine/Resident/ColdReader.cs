@@ -235,7 +235,6 @@ internal sealed class ColdReader : IDisposable
                     _data.Ledger?.Relist(whole);
                 }
 
-
                 supplies?.Pin(entry);
                 _data.Resident.Admit(shard, entry, mayEvict);
                 return entry;

@@ -47,6 +47,9 @@ internal sealed class MemoryBound(KeyspaceData data, long bytesMax)
     public long BatchRows =>
         Math.Max(BatchRowsMin, Math.Max(Math.Min(BytesMax, BatchBudgetBytes), BytesMax - Volatile.Read(ref _publishedBytes)) / BudgetPerBatchRow);
 
+    /// <inheritdoc cref="Abstractions.Limits.WorkingBytes"/>
+    public long WorkingBytes => Abstractions.Limits.WorkingBytes(BytesMax);
+
     /// <summary>Whether the changes of a partition call for a checkpoint. Writes wait at twice as many.</summary>
     public bool FillsBatch(Shard shard, ushort partition) => shard.DirtyRows.Of(partition) is > BatchRowsMin and int rows && rows > BatchRows;
 
