@@ -46,10 +46,10 @@ internal sealed class PassedDeadlines(KeyspaceData data, CausalContext context, 
         }
     }
 
-    /// <summary>Whether a join into a large collection has neither shortened its life nor written after its deadline. A lagging replica
-    /// gets many such writes, and must not search the collection for each.</summary>
-    public bool BringsNothingNewer(KeyEntry entry, long deadlineBefore, Stamp newest) =>
-        deadlineBefore != Cell.NoDeadline && entry.Deadline >= deadlineBefore && newest.UnixMilliseconds < entry.Deadline && IsLarge(entry);
+    /// <summary>Whether a join has neither shortened the life of a key nor written after its deadline. A lagging replica
+    /// gets many such writes, and must not search a collection for each.</summary>
+    public static bool BringsNothingNewer(KeyEntry entry, long deadlineBefore, Stamp newest) =>
+        deadlineBefore != Cell.NoDeadline && entry.Deadline >= deadlineBefore && newest.UnixMilliseconds < entry.Deadline;
 
     /// <summary>Something was joined.</summary>
     /// <param name="entry">The key.</param>
@@ -145,8 +145,6 @@ internal sealed class PassedDeadlines(KeyspaceData data, CausalContext context, 
     public RecordState Shown(KeyEntry entry, byte tag, in RecordState state) =>
         entry.Doubt is { } ending && data.Types.CanHide(tag) ? state.Hiding(ending) : state;
 
-    private bool IsLarge(KeyEntry entry) => entry.Elements is { } elements && (elements.IsPaged || elements.Tree.Count > data.ResidentElementsMax);
-
     private bool IsListed(KeyEntry entry) => data.Tombstones.Has(new Tombstone(entry, Tombstones.Late));
 
     private void NoteLate(KeyEntry entry, CallEffects effects)
@@ -200,7 +198,7 @@ internal sealed class PassedDeadlines(KeyspaceData data, CausalContext context, 
         }
 
         if (entry.Elements is not { } elements || (ending is not null &&
-            (elements.IsPaged || (IsLarge(entry) && LargeKeyLimits.CostOf(elements) > data.Memory.WorkingBytes))))
+            (elements.IsPaged || (elements.Tree.Count > data.ResidentElementsMax && LargeKeyLimits.CostOf(elements) > data.Memory.WorkingBytes))))
         {
             return;
         }

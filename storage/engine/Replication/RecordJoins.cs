@@ -84,7 +84,7 @@ internal sealed class RecordJoins(
 
         if (!isReplay)
         {
-            _deadlines.Conclude(entry, then, Math.Max(context.Times.Read().Passed, then), Effects, _deadlines.BringsNothingNewer(entry, deadline, stamp));
+            _deadlines.Conclude(entry, then, Math.Max(context.Times.Read().Passed, then), Effects, PassedDeadlines.BringsNothingNewer(entry, deadline, stamp));
         }
     }
 
@@ -117,7 +117,7 @@ internal sealed class RecordJoins(
 
     /// <summary>Concludes the join of records that are no entry's: however old they are, they come now.</summary>
     public void ConcludeLate(KeyEntry entry, long deadlineBefore, Stamp newest) =>
-        _deadlines.Conclude(entry, then: 0, context.Times.Read().Passed, Effects, _deadlines.BringsNothingNewer(entry, deadlineBefore, newest));
+        _deadlines.Conclude(entry, then: 0, context.Times.Read().Passed, Effects, PassedDeadlines.BringsNothingNewer(entry, deadlineBefore, newest));
 
     /// <summary>Notes what an entry says that lies beyond the applied vector.</summary>
     /// <param name="record">A record of the entry.</param>

@@ -97,6 +97,25 @@ public sealed class LateDeadlineTests
         Assert.AreEqual(":0\r\n", sites.B.Run("EXISTS bag"));
     }
 
+    /// <summary>A scan allocates for each element, which shows it without a clock.</summary>
+    [TestMethod]
+    public async Task LateWrites_ToAnExpiredResidentCollection_DoNotScanItEach()
+    {
+        await using var sites = new Sites(2);
+        void put(int count) => sites.A.Connection.RunTransaction(Enumerable.Range(0, count).Select(static i => (string[])["BAG.PUT", "bag", $"{i}", "v"]));
+        put(2000);
+        sites.A.Run("PEXPIRE bag 100");
+        sites.PullAll();
+        put(200);
+        sites.B.Advance(200);
+        long before = GC.GetAllocatedBytesForCurrentThread();
+
+        Sites.Pull(sites.B, sites.A);
+
+        Assert.IsLessThan(200 * 10_000, GC.GetAllocatedBytesForCurrentThread() - before);
+        sites.AssertSame();
+    }
+
     /// <summary>Hiding the older elements would take many times their memory, so they are shown until the deadline is final.</summary>
     [TestMethod]
     public async Task Deadline_OfALargeResidentCollection_IsDoubtedWithoutRewritingIt()
