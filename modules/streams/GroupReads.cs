@@ -24,7 +24,6 @@ internal static class GroupReads
         }
 
         var answer = new StreamAnswers(call.Writer, options);
-        answer.Limit(PendingNames.RecordsMax(call.Keyspace, call.Args[options.Group].Length + call.Args[options.Group + 1].Length));
         for (int i = 0; i < options.Streams; i++)
         {
             StreamKey.TryOpen(call, call.Args[options.FirstKey + i], out StreamKey stream);

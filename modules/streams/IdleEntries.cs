@@ -24,8 +24,6 @@ internal static class IdleEntries
                     StreamRecords.PendingName(group.Prefix, next.Id, next.Origin),
                     new PendingEntry(call.Now, next.Pending.NextDeliveries).ToPayload(consumer.Name));
 
-                answer.Limit(PendingNames.RecordsMax(call.Keyspace, group.Name.Length + next.ConsumerBytes) - 1);
-
                 // Stamps keep the order of deliveries within one millisecond.
                 stream.Key.RenewDot();
             }
@@ -49,8 +47,7 @@ internal static class IdleEntries
             }
 
             var candidate = new Candidate(
-                pending, value.Dot.Stamp.Value, StreamRecords.PendingId(walk.Element), StreamRecords.PendingOrigin(walk.Element),
-                PendingEntry.ConsumerIn(value.Payload).Length);
+                pending, value.Dot.Stamp.Value, StreamRecords.PendingId(walk.Element), StreamRecords.PendingOrigin(walk.Element));
             idle.Enqueue(candidate, candidate);
             if ((idle.Count - SpareCandidates) / 2 > wanted)
             {
@@ -77,7 +74,7 @@ internal static class IdleEntries
         idle.EnqueueRange(kept);
     }
 
-    private readonly record struct Candidate(PendingEntry Pending, ulong Stamp, StreamId Id, uint Origin, int ConsumerBytes) : IComparable<Candidate>
+    private readonly record struct Candidate(PendingEntry Pending, ulong Stamp, StreamId Id, uint Origin) : IComparable<Candidate>
     {
         public int CompareTo(Candidate other) =>
             (Pending.DeliveredAt, Stamp, Id).CompareTo((other.Pending.DeliveredAt, other.Stamp, other.Id));

@@ -25,9 +25,6 @@ internal sealed class StreamAnswers(RespWriter writer, ReadOptions options)
     /// <summary>Entries that the stream begun last may still add at most.</summary>
     internal long Room => Math.Min(_left, options.Count - _entries);
 
-    /// <summary>Takes at most so many more entries.</summary>
-    internal void Limit(long entries) => _left = Math.Min(_left, entries);
-
     /// <summary>Begins the part of one stream.</summary>
     internal void Begin(ReadOnlySpan<byte> key)
     {

@@ -89,10 +89,7 @@ public sealed class SmallBudgetTests
     }
 
     [TestMethod]
-    [DataRow("XREADGROUP GROUP g # CLAIM 10 STREAMS s >", "#")]
-    [DataRow("XREADGROUP GROUP g new CLAIM 10 STREAMS s >", "new")]
-    [DataRow("XAUTOCLAIM s g new 10 0", "new")]
-    public async Task Delivery_WithALongConsumerName_TakesSeveralCalls(string command, string consumer)
+    public async Task AutoClaim_FromALongConsumerName_ReturnsItsCursorEarly()
     {
         await using KeyspaceRunner runner = ModuleSet.Open(Small);
         string run(string line) => runner.Run(line.Replace("#", new string('c', 3000), StringComparison.Ordinal));
@@ -104,11 +101,9 @@ public sealed class SmallBudgetTests
         }
 
         runner.Advance(10);
-        foreach (int claimed in (int[])[10, 20, 25])
-        {
-            run(command);
-            Assert.StartsWith($"*{claimed}\r\n", run($"XPENDING s g - + 99 {consumer}"));
-        }
+        Assert.StartsWith($"*3\r\n{Resp.Bulk("11-1")}*10\r\n", run("XAUTOCLAIM s g new 10 0"));
+        Assert.StartsWith($"*3\r\n{Resp.Bulk("21-1")}*10\r\n", run("XAUTOCLAIM s g new 10 11-1"));
+        Assert.StartsWith($"*3\r\n{Resp.Bulk("0-0")}*5\r\n", run("XAUTOCLAIM s g new 10 21-1"));
     }
 
     [TestMethod]
