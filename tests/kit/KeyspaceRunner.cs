@@ -56,6 +56,9 @@ public sealed class KeyspaceRunner : IAsyncDisposable
     /// <summary>The keyspace.</summary>
     public Keyspace Keyspace { get; private set; }
 
+    /// <summary>The accounted memory of all keys.</summary>
+    public long ResidentBytes => Keyspace.Data.Shards.Sum(static shard => shard.ResidentBytes);
+
     /// <summary>What the keyspace knows of its cluster: that there is none, until a test says otherwise. A restart forgets it.
     /// </summary>
     public ClusterKnowledge Cluster { get; private set; } = ClusterKnowledge.Alone;
@@ -170,6 +173,7 @@ public sealed class KeyspaceRunner : IAsyncDisposable
             LargeKeyRecords = _settings.LargeKeyRecords,
             RangeTombstoneElements = _settings.RangeTombstoneElements,
             RunsInline = _settings.RunsInline,
+            Room = _settings.HeapBytes is { } heapBytes ? new HeapRoom(heapBytes, () => Keyspace is null ? 0 : ResidentBytes, static () => { }, Time) : HeapRoom.OfProcess,
             EventSink = Record,
             SubkeySink = RecordSubkeys,
             Cluster = Cluster,
@@ -258,6 +262,9 @@ public sealed record RunnerSettings(
 
     /// <summary>Whether there are no background threads: a sliced command advances when its client runs, and at each tick.</summary>
     public bool RunsInline { get; init; }
+
+    /// <summary>The size of a simulated heap that holds only <see cref="KeyspaceRunner.ResidentBytes"/>.</summary>
+    public long? HeapBytes { get; init; }
 
     /// <summary>No collection counts as small, so the store has a row for each element.</summary>
     public static RunnerSettings RowForEach => new(ResidentElementsMax: 0);

@@ -576,8 +576,9 @@ internal sealed class ColdReader : IDisposable
             for (int i = 0; i < states.Length; i++)
             {
                 states[i] = _elements.Read(missed[first + i]);
-                meter.Add(missed[first + i].Suffix.Length + states[i].Length);
-                bytes += states[i].Length;
+                long length = states[i].Length + states[i].SiblingBytes;
+                meter.Add(missed[first + i].Suffix.Length + length);
+                bytes += length;
             }
 
             Shard shard = _data.ShardOf(entry.Partition);

@@ -594,7 +594,7 @@ internal sealed class Collection(KeyTypeCatalog types, ElementTree? tree = null)
         if (state.IsVisible)
         {
             Count(suffix, 1);
-            _pagedBytes += BytesOf(suffix, state.Visible.Length);
+            _pagedBytes += BytesOf(suffix, state);
         }
 
         NoticeDeadline(suffix, state);
@@ -608,7 +608,7 @@ internal sealed class Collection(KeyTypeCatalog types, ElementTree? tree = null)
         _dirtyRows += (isStored || !state.IsEmpty ? 1 : 0) - (at.Has(ElementMarks.Dirty) ? 1 : 0);
         if (IsPaged)
         {
-            _pagedBytes += (state.IsVisible ? BytesOf(suffix, state.Visible.Length) : 0) - BytesOf(at);
+            _pagedBytes += (state.IsVisible ? BytesOf(suffix, state) : 0) - BytesOf(at);
         }
 
         if (state.IsEmpty && !IsPaged)
@@ -774,9 +774,9 @@ internal sealed class Collection(KeyTypeCatalog types, ElementTree? tree = null)
         }
     }
 
-    private static long BytesOf(ReadOnlySpan<byte> suffix, int payloadLength) => ElementOverhead + (long)suffix.Length + payloadLength;
+    private static long BytesOf(ReadOnlySpan<byte> suffix, in RecordState state) => ElementOverhead + state.SiblingBytes + suffix.Length + state.Visible.Length;
 
-    private static long BytesOf(ElementTree.Position at) => at.IsVisible ? ElementOverhead + at.Length : 0;
+    private static long BytesOf(ElementTree.Position at) => at.IsVisible ? ElementOverhead + at.Length + (at.IsPacked ? 0 : at.State.SiblingBytes) : 0;
 
     private static ulong HashOf(ReadOnlySpan<byte> suffix) =>
         System.IO.Hashing.XxHash3.HashToUInt64(suffix) >> 1;

@@ -38,7 +38,7 @@ internal sealed record ElementPage(byte[] Low, byte[] High, StoredElement[] Rows
     }
 
     /// <summary>About the memory that the rows take.</summary>
-    public long CountBytes() => Rows.Sum(static row => 128L + row.Suffix.Length + row.State.Length);
+    public long CountBytes() => Rows.Sum(static row => 128L + row.Suffix.Length + row.State.Length + row.State.SiblingBytes);
 }
 
 /// <summary>Pages of paged collections that a call was given.</summary>

@@ -172,7 +172,10 @@ internal struct RecordState
 
     public readonly int Cost => (Payload is null ? 0 : Payload.Length + 24) +
         (Cell is null ? 0 : 200 + (Cell.Slots.Count * 160) + (Cell.Dots.Count * 64) + (Cell.Deadlines.Count * 24) +
-            (Patched?.Overhead ?? 0) + (int)Math.Min(int.MaxValue / 2, SumOverPaged(static value => value.Cost)));
+            (Patched?.Overhead ?? 0) + (int)Math.Min(int.MaxValue / 2, CellPayloadBytes(withVisible: true) + SumOverPaged(static value => value.Cost)));
+
+    /// <summary>The length of the values in memory that have lost to a concurrent write.</summary>
+    public readonly long SiblingBytes => CellPayloadBytes(withVisible: false);
 
     /// <summary>What is left when everything live is gone: removals of what has yet to arrive.</summary>
     public readonly RecordState Tombstones
@@ -441,6 +444,19 @@ internal struct RecordState
     {
         bool counts = HasCounter;
         return new ElementValue(Visible, counts, counts ? CounterWorth : default, Deadline, IsCounter ? default : Dot);
+    }
+
+    /// <summary>The cell usually has its own copy of the visible payload.</summary>
+    private readonly long CellPayloadBytes(bool withVisible)
+    {
+        long sum = 0;
+        for (int i = 0; i < Cell?.Dots.Count; i++)
+        {
+            CellDot dot = Cell.Dots[i];
+            sum += dot.Paged is null && (dot.Dot != Dot || (withVisible && !dot.Payload.Span.Overlaps(Payload))) ? dot.Length : 0;
+        }
+
+        return sum;
     }
 
     private readonly long SumOverPaged(Func<PagedValue, long> measure)

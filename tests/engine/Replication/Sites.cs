@@ -1,6 +1,7 @@
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Crdt;
+using Marekvs.Modules.Hashes;
 using Marekvs.Modules.Keys;
 using Marekvs.Modules.Lists;
 using Marekvs.Modules.Streams;
@@ -21,7 +22,7 @@ internal sealed class Sites : IAsyncDisposable
             .. Enumerable.Range(1, count).Select(node => new KeyspaceRunner(
                 settings with { Node = (ushort)node }, new SortedStore(),
                 new StringsModule(), new KeysModule(), new BagModule(), new ListsModule(), new StreamsModule(), new ZsetsModule(),
-                new FlushModule())),
+                new HashesModule(), new FlushModule())),
         ];
         foreach (KeyspaceRunner site in All)
         {

@@ -38,7 +38,7 @@ public sealed class WideEntryTests
         AssertNearBudget(sites.B, () => Assert.AreEqual(ApplyOutcome.Applied, Sites.Pull(sites.B, sites.A)));
         sites.AssertSame();
         await sites.B.CrashAsync();
-        Assert.IsLessThan(2 * Budget, ResidentBytes(sites.B), "after the replay");
+        Assert.IsLessThan(2 * Budget, sites.B.ResidentBytes, "after the replay");
 
         forEachKey(read).ToList().ForEach(line => sites.AssertAll(expected, line));
         sites.AssertSame();
@@ -79,15 +79,13 @@ public sealed class WideEntryTests
         sites.AssertSame();
     }
 
-    private static long ResidentBytes(KeyspaceRunner site) => site.Keyspace.Data.Shards.Sum(static shard => shard.ResidentBytes);
-
     /// <summary>The writer's account of a replaced key is only updated at the commit, so it is measured afterwards.</summary>
     private static void AssertNearBudget(KeyspaceRunner site, Action write)
     {
         long peak = 0;
-        ((SortedStore)site.Store).BeforeGet = Sites.Of(site).Origin.Node == 1 ? null : () => peak = Math.Max(peak, ResidentBytes(site));
+        ((SortedStore)site.Store).BeforeGet = Sites.Of(site).Origin.Node == 1 ? null : () => peak = Math.Max(peak, site.ResidentBytes);
         write();
         ((SortedStore)site.Store).BeforeGet = null;
-        Assert.IsLessThan(2 * Budget, Math.Max(peak, ResidentBytes(site)), $"on node {Sites.Of(site).Origin.Node}");
+        Assert.IsLessThan(2 * Budget, Math.Max(peak, site.ResidentBytes), $"on node {Sites.Of(site).Origin.Node}");
     }
 }
