@@ -100,7 +100,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
             Databases = new Databases(options.Databases),
             RangeSweeps = new RangeSweeps { Threshold = options.RangeTombstoneElements },
             Room = options.Room,
-            LargeKeys = new LargeKeyLimits(options.LargeKeyRecords, options.SentWholeBytes),
+            LargeKeys = new LargeKeyLimits(options.LargeKeyRecords, options.SentWholeBytes) { SplitsEveryEntry = options.SplitsEveryEntry },
             Kinds = new KindsInUse(types, options.RecordKindsFile, isNew: state is null, logger),
         };
         _data.Packing.IsEager = options.PacksEagerly;

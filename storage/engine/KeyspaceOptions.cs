@@ -127,6 +127,9 @@ public sealed class KeyspaceOptions
     /// <summary>Bytes above which repair sends a value in parts, for tests.</summary>
     internal int? SentWholeBytes { get; init; }
 
+    /// <inheritdoc cref="Resident.LargeKeyLimits.SplitsEveryEntry"/>
+    internal bool SplitsEveryEntry { get; init; }
+
     /// <summary>See <see cref="Limits.RangeTombstoneElementsMin"/>; tests lower it.</summary>
     internal int RangeTombstoneElements { get; init; } = Limits.RangeTombstoneElementsMin;
 

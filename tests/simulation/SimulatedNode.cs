@@ -139,6 +139,7 @@ internal sealed class SimulatedNode : IDisposable
             RunsInline = true,
             LargeKeyRecords = _options.LargeKeyRecords,
             SentWholeBytes = _options.SentWholeBytes,
+            SplitsEveryEntry = _options.SplitsEveryEntry,
             RangeTombstoneElements = _options.RangeTombstoneElements,
             PacksEagerly = Number % 2 == 0,
             Cluster = cluster,

@@ -61,6 +61,9 @@ internal sealed record SimulationOptions
     /// <summary>Bytes above which repair sends a value in parts.</summary>
     public int? SentWholeBytes { get; init; }
 
+    /// <summary>Whether replicas apply all entries in parts.</summary>
+    public bool SplitsEveryEntry { get; init; }
+
     /// <summary>Elements from which a trim is written as a range tombstone.</summary>
     public int RangeTombstoneElements { get; init; } = Limits.RangeTombstoneElementsMin;
 

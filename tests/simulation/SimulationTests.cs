@@ -40,6 +40,7 @@ public sealed class SimulationTests
         ["vectors"] = static seed => SimulationOptions.From(seed) with { Families = Workload.Vectors },
         ["sketches"] = static seed => SimulationOptions.From(seed) with { Families = Workload.Sketches, LargeKeyRecords = seed % 3 == 0 ? 1 : null },
         ["slices"] = static seed => SimulationOptions.From(seed) with { LargeKeyRecords = 1 },
+        ["split-entries"] = static seed => SimulationOptions.From(seed) with { SplitsEveryEntry = true, LargeKeyRecords = 16, HasFlushes = seed % 4 == 0 },
         ["renames"] = static seed => SimulationOptions.From(seed) with { Families = Workload.Renames, LargeKeyRecords = 1, RangeTombstoneElements = 2 },
         ["trims"] = static seed => SimulationOptions.From(seed) with { Families = Workload.Trims, RangeTombstoneElements = 1 },
         ["sliced-trims"] = static seed => SimulationOptions.From(seed) with { Families = Workload.Trims, LargeKeyRecords = 1 },
@@ -80,6 +81,10 @@ public sealed class SimulationTests
 
     [TestMethod]
     public void SlicedCommands_ManySeeds_Converge() => RunMany((1, FamilySeeds), "slices");
+
+    [TestMethod]
+    public void EntriesAppliedInParts_ManySeeds_ConvergeAndLoseNothing() =>
+        RunMany(Seeds.Parse(Environment.GetEnvironmentVariable(SeedsVariable) ?? $"{FamilySeeds}"), "split-entries");
 
     [TestMethod]
     public void Renames_ManySeeds_MergeAsCopiesDo() =>

@@ -19,6 +19,7 @@ internal sealed class MemoryWaits(KeyspaceData data, JournalLog journal)
 
     // The end of the journal when the waiting writes were last resumed.
     private long _resumedAt;
+    private long _loadedSinceResume;
 
     /// <summary>Whether peers are not to be asked for more records until the next checkpoint has ended.</summary>
     public bool HoldsPeers => _holdsPeers;
@@ -40,6 +41,9 @@ internal sealed class MemoryWaits(KeyspaceData data, JournalLog journal)
         }
     }
 
+    /// <summary>Old values were loaded for a peer's entry. Even a tiny one can keep them in memory until the next checkpoint.</summary>
+    public void NoteLoaded(long bytes) => Interlocked.Add(ref _loadedSinceResume, bytes);
+
     /// <summary>Records of a peer were joined into a shard, whose lock is held.</summary>
     public void NoteJoined(Shard shard) => NoteJoined(1UL << shard.Index);
 
@@ -51,7 +55,8 @@ internal sealed class MemoryWaits(KeyspaceData data, JournalLog journal)
             _holdsPeers = true;
             data.Checkpoints.AskNow();
         }
-        else if (_holdsPeers && BytesSinceResume > Limits.BatchBytes && Any(shards, static (memory, shard) => memory.IsFarExceeded(shard)))
+        else if (_holdsPeers && BytesSinceResume + Volatile.Read(ref _loadedSinceResume) > Limits.BatchBytes &&
+            Any(shards, static (memory, shard) => memory.IsFarExceeded(shard)))
         {
             _pausesStreams = true;
         }
@@ -93,6 +98,7 @@ internal sealed class MemoryWaits(KeyspaceData data, JournalLog journal)
     {
         _pausesStreams = false;
         Volatile.Write(ref _resumedAt, journal.End);
+        Volatile.Write(ref _loadedSinceResume, 0);
         Monitor.PulseAll(_waiting);
     }
 

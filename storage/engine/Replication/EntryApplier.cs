@@ -32,6 +32,26 @@ internal sealed class EntryApplier(
     /// <summary>Where the entries' batch starts in the journal of their sender.</summary>
     public long BatchStart { get; set; }
 
+    /// <summary>Whether the entries are <see cref="EntryParts"/>.</summary>
+    public bool AppliesParts { get; set; }
+
+    /// <summary>Whether the last entry has to be split.</summary>
+    public bool IsOverBudget { get; private set; }
+
+    /// <summary>Loads what an entry lacked; no lock is held.</summary>
+    public void Load(in ReplicatedEntry entry, bool canBeSplit)
+    {
+        long before = Preload.LoadedBytes;
+        Preload.Load(canBeSplit ? new EntryBudget(data, entry, AppliesParts) : null);
+        waits.NoteLoaded(Preload.LoadedBytes - before);
+    }
+
+    public EntryParts Split(ushort sender, ReadOnlyMemory<byte> entry)
+    {
+        logger.LogInformation("A write of node {Node} ({Bytes} bytes) needs too much memory, and is applied in parts", sender, entry.Length);
+        return new EntryParts(data, entry);
+    }
+
     /// <summary>Prefetches the first key of each of the next entries into the processor's cache.</summary>
     /// <returns>The length of those entries.</returns>
     public int LookAhead(ReadOnlySpan<byte> entries)
@@ -58,11 +78,11 @@ internal sealed class EntryApplier(
     /// <param name="latest">The newest acceptable timestamp.</param>
     /// <param name="mayWait">Whether this thread may wait for locks and the journal's disk, and scan the store under them.</param>
     /// <param name="isSkipped">Whether all of it was applied before, so that nothing is done.</param>
-    /// <returns>Null if nothing has happened, because it has to wait or <see cref="Preload"/> is incomplete.</returns>
+    /// <returns>Null if nothing has happened, because it has to wait, <see cref="Preload"/> is incomplete or it <see cref="IsOverBudget"/>.</returns>
     /// <exception cref="RecordFormatException">It does not decode.</exception>
     public ApplyOutcome? TryApply(Origin sender, in ReplicatedEntry entry, Stamp latest, bool mayWait, out bool isSkipped)
     {
-        isSkipped = false;
+        isSkipped = IsOverBudget = false;
         if (entry.Stamp > latest || entry.Closed > latest)
         {
             return ApplyOutcome.TooEarly;
@@ -84,8 +104,18 @@ internal sealed class EntryApplier(
             return ApplyOutcome.Applied;
         }
 
+        if (Preload.IsOverBudget || (!AppliesParts && EntryBudget.IsExceededBy(data, entry)))
+        {
+            // A rename is checked against the keys as they are before its entry, which therefore cannot be split.
+            Preload.Release();
+            IsOverBudget = _renames.Count == 0;
+            return IsOverBudget ? null : OutcomeOf(renames.Refuse(entry, BatchStart));
+        }
+
         return HasMemoryFor(entry) ? TryApply(entry, mask, mayWait) : ApplyOutcome.NoRoom;
     }
+
+    private static ApplyOutcome OutcomeOf(RenameVerdict verdict) => verdict == RenameVerdict.Skip ? ApplyOutcome.Applied : ApplyOutcome.OutOfPlace;
 
     private ApplyOutcome? TryApply(in ReplicatedEntry entry, ulong mask, bool mayWait)
     {
@@ -106,7 +136,7 @@ internal sealed class EntryApplier(
         if (_renames.Count > 0 && renames.Decide(_renames, entry, BatchStart) is not RenameVerdict.Apply and var verdict)
         {
             Preload.Release();
-            return verdict == RenameVerdict.Skip ? ApplyOutcome.Applied : ApplyOutcome.OutOfPlace;
+            return OutcomeOf(verdict);
         }
 
         if (mayScan)
@@ -252,7 +282,11 @@ internal sealed class EntryApplier(
                 Preload.NeedPages(key, records.Delta);
             }
 
-            if (records.Tag == JournalEntry.ClearTag)
+            if (AppliesParts && key is not null && OverwriteRecord.IsOfElements(records))
+            {
+                DeclareNames(key, new OverwriteRecord(records.Element));
+            }
+            else if (records.Tag == JournalEntry.ClearTag)
             {
                 mayScan |= key is not null && !JournalEntry.IsMoment(records, out _) && !OverwriteRecord.IsOfElements(records) &&
                     DeclareDelete(key, records, ref resetBytes);
@@ -265,6 +299,16 @@ internal sealed class EntryApplier(
         }
 
         return mayScan;
+    }
+
+    /// <summary>The records of these elements may have been in earlier parts.</summary>
+    private void DeclareNames(KeyEntry key, in OverwriteRecord overwrite)
+    {
+        for (var names = new RecordReader(overwrite.Elements); names.Remaining > 0;)
+        {
+            OverwriteJoins.ReadSuffix(data.Types, ref names, _scratch);
+            Preload.NeedRecord(key, _scratch.ToArray());
+        }
     }
 
     /// <summary>A blind write leaves it to the owners to reset counters. They sweep the keys whose resets exceed the working memory.</summary>

@@ -31,6 +31,9 @@ internal sealed class Preload(KeyspaceData data, ColdReader reader)
     /// <summary>About how much memory the loaded data takes.</summary>
     public long LoadedBytes { get; private set; }
 
+    /// <summary>Whether <see cref="Load"/> has stopped at its budget. Nothing is missing then, but the operation cannot run.</summary>
+    public bool IsOverBudget { get; private set; }
+
     /// <summary>The keys that were left out; null unless they exceed the working memory.</summary>
     public ReplacedKeys? Replaced { get; private set; }
 
@@ -167,9 +170,9 @@ internal sealed class Preload(KeyspaceData data, ColdReader reader)
 
     /// <summary>Reads what is missing; no lock is held.</summary>
     /// <exception cref="Abstractions.Storage.StorageException">The store failed.</exception>
-    public void Load()
+    public void Load(EntryBudget? budget = null)
     {
-        foreach ((ColdKey key, VersionVector? removed) in _keys)
+        foreach ((ColdKey key, VersionVector? removed) in _keys.TakeWhile(_ => IsWithin(budget)))
         {
             bool isFull = LoadedBytes > data.Memory.WorkingBytes;
             bool isLeftOut = Replaced?.Contains(key.Hash) == true ||
@@ -177,8 +180,13 @@ internal sealed class Preload(KeyspaceData data, ColdReader reader)
             LoadedBytes += isLeftOut ? 0 : reader.Load(isFull ? key.HeadOnly() : key, Supplies).AccountedCost;
         }
 
-        LoadedBytes += reader.LoadElements([.. _elements], mayEvict: true);
-        foreach (ColdValue value in _values)
+        // Their sizes are unknown, so the budget is checked after each.
+        foreach (ColdElement[] elements in _elements.Chunk(budget is null ? int.MaxValue : 1).TakeWhile(_ => IsWithin(budget)))
+        {
+            LoadedBytes += reader.LoadElements(elements, mayEvict: true);
+        }
+
+        foreach (ColdValue value in _values.TakeWhile(_ => IsWithin(budget)))
         {
             LoadedBytes += ValueLoader.Load(data, value, bytesMax: 0, mayEvict: true);
         }
@@ -188,6 +196,11 @@ internal sealed class Preload(KeyspaceData data, ColdReader reader)
             _loaded.Add(_reads.ReadStored(request));
             reader.Ranges.Add(_loaded[^1]);
             LoadedBytes += _loaded[^1].Bytes;
+        }
+
+        if (IsOverBudget)
+        {
+            _deletes.Clear();
         }
 
         NewScans = _deletes.Count == 0 ? Array.Empty<DeleteScan>() : [.. _deletes.Values.Where(static scan => !scan.IsRead)];
@@ -211,8 +224,14 @@ internal sealed class Preload(KeyspaceData data, ColdReader reader)
         _loaded.Clear();
         _deletes.Clear();
         _supplies?.Release();
-        (_supplies, Loads, LoadedBytes, NewScans, Replaced) = (null, 0, 0, [], null);
+        (_supplies, Loads, LoadedBytes, NewScans, Replaced, IsOverBudget) = (null, 0, 0, [], null, false);
         ClearNeeds();
+    }
+
+    private bool IsWithin(EntryBudget? budget)
+    {
+        IsOverBudget = IsOverBudget || budget?.IsExceeded(LoadedBytes) == true;
+        return !IsOverBudget;
     }
 
     private ElementPageRequest PinRange(KeyEntry entry, byte[] from, byte[]? to, int bytesMax)

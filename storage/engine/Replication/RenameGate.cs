@@ -49,9 +49,9 @@ internal sealed class RenameGate(KeyspaceData data, CausalContext context)
                 return RenameVerdict.Skip;
             }
 
-            if (_refusals.Find(refusal => refusal.Entry == dot) is { } known)
+            if (_refusals.Exists(refusal => refusal.Entry == dot))
             {
-                return known.HasGap ? RenameVerdict.Skip : RenameVerdict.Postpone;
+                return Refuse(entry, position);
             }
 
             if (renames.Find(rename => !IsReady(rename) || !Matches(rename, isSole)) is not { } unmatched)
@@ -61,12 +61,23 @@ internal sealed class RenameGate(KeyspaceData data, CausalContext context)
                     : RenameVerdict.Postpone;
             }
 
-            if ((IsReady(unmatched) && !IsBehind(unmatched)) || HasWaited(dot))
+            return (IsReady(unmatched) && !IsBehind(unmatched)) || HasWaited(dot) ? Refuse(entry, position) : RenameVerdict.Postpone;
+        }
+    }
+
+    /// <summary>Leaves an entry to repair. It is postponed until its gap is open.</summary>
+    public RenameVerdict Refuse(in ReplicatedEntry entry, long position)
+    {
+        var dot = new Dot(entry.Stamp, entry.Origin);
+        lock (_lock)
+        {
+            if (_refusals.Find(refusal => refusal.Entry == dot) is { } known)
             {
-                _refusals.AddRange(partitions.Distinct().Where(static partition => partition != JournalEntry.EveryPartition)
-                    .Select(partition => new Refusal(partition, dot, position)));
+                return known.HasGap ? RenameVerdict.Skip : RenameVerdict.Postpone;
             }
 
+            _refusals.AddRange(PartitionsOf(entry).Distinct().Where(static partition => partition != JournalEntry.EveryPartition)
+                .Select(partition => new Refusal(partition, dot, position)));
             return RenameVerdict.Postpone;
         }
     }

@@ -37,7 +37,7 @@ internal readonly ref struct ReplicatedEntry
 
     public int Count => (int)(BinaryPrimitives.ReadUInt32LittleEndian(_bytes[24..]) & ~PartialFlag);
 
-    /// <summary>Whether this is part of a write that also changed keys which this node does not store.</summary>
+    /// <summary>Whether the write has more records: of keys that this node does not store, or in other parts.</summary>
     public bool IsPartial => (BinaryPrimitives.ReadUInt32LittleEndian(_bytes[24..]) & PartialFlag) != 0;
 
     public ReadOnlySpan<byte> Body => _bytes[HeaderBytes..];
@@ -105,6 +105,19 @@ internal readonly ref struct ReplicatedEntry
         BinaryPrimitives.WriteInt32LittleEndian(header, writer.Length - start);
         BinaryPrimitives.WriteUInt32LittleEndian(header[24..], records);
         writer.Truncate(records == 0 ? start : writer.Length);
+    }
+
+    /// <summary>Begins one of the <see cref="EntryParts"/> in an empty writer.</summary>
+    public void BeginPart(RecordWriter part) => part.WriteBytes(_bytes[..HeaderBytes]);
+
+    /// <summary>Completes it. Only the last part closes anything.</summary>
+    public static void EndPart(RecordWriter part, int records, bool isLast)
+    {
+        End(part, start: 0, (uint)records | PartialFlag);
+        if (!isLast)
+        {
+            part.At(12, sizeof(ulong)).Clear();
+        }
     }
 
     private static uint CountOf(ReadOnlySpan<byte> entry) => BinaryPrimitives.ReadUInt32LittleEndian(entry[36..]);

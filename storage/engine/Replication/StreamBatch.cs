@@ -10,9 +10,13 @@ internal sealed class StreamBatch(BatchServices services, IncomingStream stream,
 {
     private readonly CausalContext _context = services.Context;
     private EntryApplier? _applier;
+    private EntryParts? _parts;
     private ApplyOutcome? _outcome;
     private int _offset;
     private int _prefetched;
+
+    /// <summary>Begins with the entry or part that is applied next.</summary>
+    private ReadOnlyMemory<byte> Next => _parts?.Current ?? entries[_offset..];
 
     public bool TryApplyInline()
     {
@@ -31,7 +35,8 @@ internal sealed class StreamBatch(BatchServices services, IncomingStream stream,
     {
         if (_applier is { Preload.IsComplete: false })
         {
-            _applier.Preload.Load();
+            ReplicatedEntry entry = ReplicatedEntry.Read(Next.Span);
+            _applier.Load(entry, canBeSplit: (_parts?.Items ?? entry.Count) > 1);
             services.Deletes.Run(_applier.Preload);
         }
         else if (_outcome is null)
@@ -69,7 +74,7 @@ internal sealed class StreamBatch(BatchServices services, IncomingStream stream,
         }
     }
 
-    /// <returns>False if the next entry needs a store read, or a wait that is not allowed.</returns>
+    /// <returns>False if the next entry is in parts, or needs a store read or a wait that is not allowed.</returns>
     private bool TryAdvance(bool mayWait)
     {
         if (!services.Lock.TryEnterShared(mayWait))
@@ -106,27 +111,40 @@ internal sealed class StreamBatch(BatchServices services, IncomingStream stream,
     {
         ReadOnlySpan<byte> rest = entries.Span[_offset..];
         _applier ??= services.Appliers.Rent();
-        _applier.BatchStart = range.From;
+        (_applier.BatchStart, _applier.AppliesParts) = (range.From, _parts is not null);
         if (_offset == _prefetched)
         {
             _prefetched += _applier.LookAhead(rest);
         }
 
-        ReplicatedEntry entry = ReplicatedEntry.Read(rest);
+        ReplicatedEntry entry = ReplicatedEntry.Read(_parts is null ? rest : Next.Span);
         if (_applier.TryApply(origin, entry, latest, mayWait, out bool isSkipped) is not { } outcome)
         {
+            if (_applier.IsOverBudget)
+            {
+                _parts?.Shrink();
+                _parts ??= _applier.Split(origin.Node, Next[..entry.Length]);
+            }
+
             return false;
         }
 
         if (isSkipped)
         {
             // Only what it closes is new. Whoever sees that must find the entry queued.
-            services.Overtaken.AddSkipped(entries.Slice(_offset, entry.Length));
+            services.Overtaken.AddSkipped(Next[..entry.Length]);
             _context.Applied.RaiseStream(entry.Origin, entry.Closed);
         }
 
-        _offset += entry.Length;
         _outcome = outcome == ApplyOutcome.Applied ? null : outcome;
+        if (_parts?.MoveNext() == true)
+        {
+            // Each part is a step, so that the stream can pause for a checkpoint.
+            return false;
+        }
+
+        _offset += _parts is null ? entry.Length : ReplicatedEntry.Read(rest).Length;
+        _parts = null;
         return true;
     }
 

@@ -14,6 +14,9 @@ internal readonly struct LargeKeyLimits(int? records, int? sentWholeBytes = null
     private const int SlicesInWorkingMemory = 4;
     private const int WholeValueCopies = 4;
 
+    /// <summary>Whether all entries of peers are applied in parts, for tests.</summary>
+    public bool SplitsEveryEntry { get; init; }
+
     /// <summary>The memory that a call needs to write every record of a collection.</summary>
     public static long CostOf(Collection elements) => (elements.Counts.Total * RecordCost) + elements.PayloadBytes;
 
