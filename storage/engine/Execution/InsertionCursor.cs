@@ -70,7 +70,7 @@ internal sealed class InsertionCursor(ICursorContext? call) : RecordCursor(call!
         var copies = new ElementTree();
         for (long bytes = 0; bytes <= Limits.InsertionOrderBytesMax && next() is (byte[] suffix, RecordState state);)
         {
-            copies.Add(suffix, state, ElementMarks.None);
+            copies.Add(suffix, state.SiblingBytes > 0 ? WithoutSiblings(state) : state, ElementMarks.None);
             bytes += suffix.Length + state.Visible.Length;
         }
 
@@ -99,6 +99,10 @@ internal sealed class InsertionCursor(ICursorContext? call) : RecordCursor(call!
         _current = _elements[_order[_next++]];
         return true;
     }
+
+    /// <summary>Hidden values do not count towards the limit, so they are not kept.</summary>
+    private static RecordState WithoutSiblings(RecordState state) =>
+        state with { Cell = state.WithDots(dot => dot.Dot == state.Dot ? dot : dot with { Payload = default }) };
 
     /// <summary>A stable sort that counts the earlier stamps of each. That is quadratic, but vectorised and free of the
     /// mispredicted branches that make a comparison sort cost as much as the reply.</summary>

@@ -54,7 +54,7 @@ internal class SlicedCall(SliceServices services, SliceRunner slices, int[] spac
 
     public override bool Remove(Key key, RecordKind kind, ReadOnlySpan<byte> element)
     {
-        Writes(key, kind).Loading(HandleOf(key).AverageBytes).Remove(kind, element);
+        Writes(key, kind).Remove(kind, element);
         return true;
     }
 
@@ -137,7 +137,7 @@ internal class SlicedCall(SliceServices services, SliceRunner slices, int[] spac
         RequireInUse((kind.Indexed ?? kind).Tag);
         byte[] name = Writable(key);
         bool keepsDeadline = key.Deadline != Cell.NoDeadline && kind != Services.Data.Types.Single?.Kind && !_deleted.Contains(name);
-        return redo.Writes(name, keepsDeadline ? key.Deadline : Cell.NoDeadline);
+        return redo.Writes(name, keepsDeadline ? key.Deadline : Cell.NoDeadline).Loading(_deleted.Contains(name) ? 0 : HandleOf(key).AverageBytes);
     }
 
     /// <summary>Copies a key, deletes it, or both. One pass does both, so that a move deletes exactly what it has copied.</summary>
@@ -206,7 +206,7 @@ internal class SlicedCall(SliceServices services, SliceRunner slices, int[] spac
 
             if (observed is not null)
             {
-                redo.Observed(observed).RemoveIfSame(kind, element, record);
+                redo.Observed(observed).Loading(HandleOf(from).AverageBytes).RemoveIfSame(kind, element, record);
             }
         }
     }

@@ -179,7 +179,7 @@ internal abstract class SlicedReads(SliceServices services, SliceRunner slices, 
 
         public bool IsLarge { get; set; }
 
-        /// <summary>Stands in for the size of an element that is removed by name.</summary>
+        /// <summary>Stands in for what a write loads unseen: an element that is removed by name, or hidden siblings.</summary>
         public int AverageBytes { get; set; }
     }
 }

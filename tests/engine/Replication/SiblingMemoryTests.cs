@@ -8,6 +8,7 @@ public sealed class SiblingMemoryTests
 {
     private const int Budget = 1024 * 1024;
     private const int ValueBytes = 30_000;
+    private const int Fields = 200;
 
     private static readonly string Large = new('x', ValueBytes);
 
@@ -30,8 +31,31 @@ public sealed class SiblingMemoryTests
     [TestMethod]
     public async Task Collection_WithLargeHiddenValues_StaysPaged()
     {
-        await using var sites = new Sites(2, new RunnerSettings(MemoryMax: Budget));
-        for (int field = 0; field < 200; field++)
+        await using Sites sites = await OpenWithHiddenFieldsAsync();
+
+        Assert.AreEqual("$1\r\n1\r\n", sites.A.Run("HGET k 7"));
+
+        Assert.IsInRange(ValueBytes, 4 * ValueBytes, sites.A.ResidentBytes);
+    }
+
+    [TestMethod]
+    [DataRow("HSET", " 2", 0)]
+    [DataRow("HDEL", "", Fields)]
+    public async Task Write_ToAllOfThem_StaysNearTheBudget(string command, string value, int reply)
+    {
+        await using Sites sites = await OpenWithHiddenFieldsAsync();
+        long peak = 0;
+        ((SortedStore)sites.A.Store).BeforeGet = () => peak = Math.Max(peak, sites.A.ResidentBytes);
+
+        Assert.AreEqual($":{reply}\r\n", sites.A.Run($"{command} k {string.Join(' ', Enumerable.Range(0, Fields).Select(field => field + value))}"));
+
+        Assert.IsLessThan(2 * Budget, peak);
+    }
+
+    private static async Task<Sites> OpenWithHiddenFieldsAsync()
+    {
+        var sites = new Sites(2, new RunnerSettings(MemoryMax: Budget));
+        for (int field = 0; field < Fields; field++)
         {
             sites.A.Run($"HSET k {field} {Large}");
             sites.B.Advance(1);
@@ -40,8 +64,6 @@ public sealed class SiblingMemoryTests
 
         Sites.Pull(sites.A, sites.B);
         await sites.A.ReopenAsync();
-
-        Assert.AreEqual("$1\r\n1\r\n", sites.A.Run("HGET k 7"));
-        Assert.IsInRange(ValueBytes, 4 * ValueBytes, sites.A.ResidentBytes);
+        return sites;
     }
 }
