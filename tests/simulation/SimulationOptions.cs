@@ -222,6 +222,13 @@ internal sealed record SimulationOptions
         };
     }
 
+    /// <summary>Repair lists one key per page.</summary>
+    public static SimulationOptions WithPagedKeyLists(int seed)
+    {
+        SimulationOptions options = From(seed);
+        return options with { Replication = options.Replication with { KeyPageBytes = 1 } };
+    }
+
     /// <summary>Repair sends every string as it sends a large one: beside patches, in bulk loads, and in the usual mix.</summary>
     public static SimulationOptions WithValueParts(int seed) =>
         (seed % 3 == 0 ? WithPatches(2 * seed) : seed % 3 == 1 ? WithNewcomers(seed) : From(seed)) with { SentWholeBytes = 0 };

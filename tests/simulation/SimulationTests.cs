@@ -41,6 +41,7 @@ public sealed class SimulationTests
         ["sketches"] = static seed => SimulationOptions.From(seed) with { Families = Workload.Sketches, LargeKeyRecords = seed % 3 == 0 ? 1 : null },
         ["slices"] = static seed => SimulationOptions.From(seed) with { LargeKeyRecords = 1 },
         ["split-entries"] = static seed => SimulationOptions.From(seed) with { SplitsEveryEntry = true, LargeKeyRecords = 16, HasFlushes = seed % 4 == 0 },
+        ["paged-lists"] = SimulationOptions.WithPagedKeyLists,
         ["renames"] = static seed => SimulationOptions.From(seed) with { Families = Workload.Renames, LargeKeyRecords = 1, RangeTombstoneElements = 2 },
         ["trims"] = static seed => SimulationOptions.From(seed) with { Families = Workload.Trims, RangeTombstoneElements = 1 },
         ["sliced-trims"] = static seed => SimulationOptions.From(seed) with { Families = Workload.Trims, LargeKeyRecords = 1 },
@@ -107,6 +108,10 @@ public sealed class SimulationTests
     [TestMethod]
     public void ValuesRepairedInParts_ManySeeds_ConvergeAndLoseNothing() =>
         RunMany(Seeds.Parse(Environment.GetEnvironmentVariable(SeedsVariable) ?? $"{FamilySeeds}"), "parts");
+
+    [TestMethod]
+    public void KeyListsInPages_ManySeeds_ConvergeAndLoseNothing() =>
+        RunMany(Seeds.Parse(Environment.GetEnvironmentVariable(SeedsVariable) ?? $"{FamilySeeds}"), "paged-lists");
 
     [TestMethod]
     public void Streams_WhereNothingIsCompared_BringEverything() => RunMany((1, StreamSeeds), "streams");

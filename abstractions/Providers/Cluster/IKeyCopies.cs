@@ -168,6 +168,10 @@ public interface IKeyCopies
     /// <param name="partition">A partition that is not held.</param>
     IReadOnlyList<byte[]> ListCopies(ushort partition);
 
+    /// <summary>The same in bounded memory. The keys are read as they are asked for, by one thread at a time.</summary>
+    /// <param name="partition">A partition that is not held.</param>
+    IEnumerable<byte[]> EnumerateCopies(ushort partition) => ListCopies(partition);
+
     /// <summary>Lets go of a copy: nobody is told, for nothing is deleted.</summary>
     /// <param name="partition">A partition that is not held.</param>
     /// <param name="name">The key.</param>

@@ -66,6 +66,16 @@ public interface IPartitionStore
     /// <param name="buckets">256 bits, the lowest of the first byte first.</param>
     IReadOnlyList<KeyDigest> ListKeys(ushort partition, ReadOnlySpan<byte> buckets);
 
+    /// <summary>The same in bounded memory. The keys are read as they are asked for, by one thread at a time. A key that exists
+    /// throughout is listed once, in any state that it has had meanwhile.</summary>
+    /// <param name="partition">0 to 4095.</param>
+    /// <param name="buckets">As for <see cref="ListKeys"/>.</param>
+    IEnumerable<KeyDigest> EnumerateKeys(ushort partition, byte[] buckets) => ListKeys(partition, buckets);
+
+    /// <summary>Begins to collect a peer's keys that are too many for <see cref="ReadDiffering"/>.</summary>
+    /// <param name="partition">0 to 4095.</param>
+    IPeerKeyList CreateKeyList(ushort partition) => new InMemoryKeyList(this, partition);
+
     /// <summary>Writes records of a key, dead tombstones included, in the form <see cref="Join"/> takes; its name comes first.
     /// </summary>
     /// <param name="partition">0 to 4095.</param>

@@ -154,9 +154,18 @@ internal sealed record BucketsMessage(
     }
 }
 
-/// <summary><c>kind u8 | round u32 | partition u16 | buckets 32 | n varint x { length varint, name | hash u64 }</c></summary>
+/// <summary><c>kind u8 | round u32 | partition u16 | buckets 32 | n varint x { length varint, name | hash u64 }</c>. A page of a longer
+/// list ends with <c>page u32 | has more u8</c>.</summary>
 internal sealed record KeysMessage(uint Round, ushort Partition, byte[] Buckets, IReadOnlyList<KeyDigest> Keys)
 {
+    /// <summary>From 0, without a gap.</summary>
+    public uint Page { get; init; }
+
+    /// <summary>Whether another page follows, once an empty last piece of records has acknowledged this one.</summary>
+    public bool HasMore { get; init; }
+
+    public bool IsWholeList => Page == 0 && !HasMore;
+
     public void Write(RecordWriter writer)
     {
         writer.WriteByte((byte)MessageKind.Keys);
@@ -169,6 +178,12 @@ internal sealed record KeysMessage(uint Round, ushort Partition, byte[] Buckets,
             writer.WriteLength(key.Name.Length);
             writer.WriteBytes(key.Name);
             writer.WriteUInt64(key.Hash);
+        }
+
+        if (!IsWholeList)
+        {
+            writer.WriteUInt32(Page);
+            writer.WriteByte(HasMore ? (byte)1 : (byte)0);
         }
     }
 
@@ -184,7 +199,8 @@ internal sealed record KeysMessage(uint Round, ushort Partition, byte[] Buckets,
             keys.Add(new KeyDigest(reader.ReadBytes(reader.ReadLength()).ToArray(), reader.ReadUInt64()));
         }
 
-        return new KeysMessage(round, partition, buckets, keys);
+        var message = new KeysMessage(round, partition, buckets, keys);
+        return reader.Remaining == 0 ? message : message with { Page = reader.ReadUInt32(), HasMore = reader.ReadByte() != 0 };
     }
 }
 

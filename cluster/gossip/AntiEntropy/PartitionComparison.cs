@@ -30,6 +30,7 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
     private readonly Dictionary<ushort, VersionVector> _targets = [];
     private readonly AskedPartitions _asked = new();
     private readonly Queue<BucketsMessage> _unopened = new();
+    private readonly Queue<KeyListPages> _unlisted = new();
     private readonly Queue<JoinedMessage> _unsaid = new();
     private readonly List<RootRow> _rows = [];
     private PartitionSet _here = PartitionSet.None;
@@ -56,6 +57,9 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
 
     /// <summary>Runs the joins. By default the calling thread does.</summary>
     public ApplyQueue Applies { get; init; } = new(replica);
+
+    /// <summary>Whether the peer takes a long key list in pages.</summary>
+    public bool PagesKeyLists { get; set; }
 
     /// <summary>Chunks joined since the start.</summary>
     public long Joined { get; private set; }
@@ -318,7 +322,7 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
     public byte[]? NextKeys(long now)
     {
         _now = now;
-        while (_listing is null && _unopened.Count > 0)
+        while (_listing is null && _unlisted.Count == 0 && _unopened.Count > 0 && _open.Values.Sum(static open => open.ListedBytes) < options.BulkWindowBytes)
         {
             using var pause = new ApplyPause(replica, locksAll: true);
             if (!pause.IsHeld)
@@ -330,13 +334,18 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
             Open(_unopened.Dequeue(), now);
         }
 
+        if (_listing is null && _unlisted.TryDequeue(out KeyListPages? pages))
+        {
+            _listing = background(() => _listed = pages.ReadNext());
+        }
+
         if (_listing is not { IsCompleted: true })
         {
             return null;
         }
 
         (KeysMessage? keys, _listed, _listing) = (_listed, null, null);
-        if (keys is null || !_isUnderWay || keys.Round != _round)
+        if (keys is null || !_isUnderWay || keys.Round != _round || !_open.TryGetValue(keys.Partition, out OpenPartition? listed))
         {
             return NextKeys(now);
         }
@@ -344,6 +353,7 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
         _progressAt = now;
         _message.Clear();
         keys.Write(_message);
+        (listed.ListedBytes, listed.IsListed) = (_message.Length, !keys.HasMore);
         return _message.ToArray();
     }
 
@@ -389,8 +399,9 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
         int drops = shared.DropsOf(records.Partition);
         var join = new RecordsJoin(
             _partitions, records.Partition, chunks, open.Applied, () => shared.DropsOf(records.Partition) == drops);
+        bool isEnd = records.IsLast && open.IsListed;
         Applies.Post(
-            new ApplyJob(at => Conclude(records, open, join, at)) { Inline = join.Inline, Step = join.Step, NeedsPause = records.IsLast, LocksAll = true },
+            new ApplyJob(at => Conclude(records, open, join, at)) { Inline = join.Inline, Step = join.Step, NeedsPause = isEnd, LocksAll = true },
             now);
     }
 
@@ -406,7 +417,11 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
 
         open.Joined++;
         bool isEven = false;
-        if (records.IsLast)
+        if (records.IsLast && !open.IsListed)
+        {
+            _unlisted.Enqueue(open.Keys);
+        }
+        else if (records.IsLast)
         {
             _open.Remove(records.Partition);
             isEven = Finish(records.Partition, open, now);
@@ -483,7 +498,7 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
         // that holds it by now and still offers what it wrote at copies.
         bool wantsRemovals = shared.IsGivenUp(buckets.Partition) ||
             (buckets.HasRemovals && (shared.MayOffer || _partitions.IsBehind(buckets.Partition, buckets.Applied)));
-        var open = new OpenPartition(buckets.Applied, watch);
+        var open = new OpenPartition(buckets.Applied, watch, PagesOf(buckets, differing));
         if (differing.AsSpan().IndexOfAnyExcept((byte)0) < 0 && !wantsRemovals)
         {
             Finish(buckets.Partition, open, now);
@@ -496,10 +511,17 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
             _partitions.Adopt([buckets.Partition], buckets.Applied);
         }
 
+        _unlisted.Enqueue(open.Keys);
+    }
+
+    private KeyListPages PagesOf(BucketsMessage buckets, byte[] differing)
+    {
         // A vector that covers nothing deletes nothing here, and who gives such a partition up has few keys of it.
         bool needsKeys = buckets.Applied.Newest > Stamp.Zero || !shared.IsGivenUp(buckets.Partition);
-        _listing = background(() => _listed = new KeysMessage(
-            buckets.Round, buckets.Partition, differing, needsKeys ? _partitions.ListKeys(buckets.Partition, differing) : []));
+        return new KeyListPages(
+            new KeysMessage(buckets.Round, buckets.Partition, differing, Keys: []),
+            () => needsKeys ? _partitions.EnumerateKeys(buckets.Partition, differing) : [],
+            PagesKeyLists ? options.KeyPageBytes : long.MaxValue);
     }
 
     /// <summary>A partition that is written all the time differs by what is on its way. Where it has no hole, streams get
@@ -559,6 +581,7 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
         }
 
         _open.Clear();
+        _unlisted.Clear();
         _unopened.Clear();
     }
 
@@ -599,8 +622,16 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
     }
 
     /// <summary>A partition whose records are coming.</summary>
-    private sealed class OpenPartition(VersionVector applied, IPartitionWatch watch)
+    private sealed class OpenPartition(VersionVector applied, IPartitionWatch watch, KeyListPages keys)
     {
+        public KeyListPages Keys => keys;
+
+        /// <summary>The length of the page that was sent last.</summary>
+        public long ListedBytes { get; set; }
+
+        /// <summary>Whether that page ends the list.</summary>
+        public bool IsListed { get; set; }
+
         /// <summary>Sees what others bring meanwhile.</summary>
         public IPartitionWatch Watch => watch;
 

@@ -20,6 +20,9 @@ internal sealed class PartitionServer(IReplica replica, PeerPartitions shared, R
     private readonly IPartitionStore _partitions = replica.Partitions;
     private readonly Queue<ServedPartition> _served = new();
     private readonly Dictionary<ushort, ReadPartition> _read = [];
+
+    // Null for a list that has been answered.
+    private readonly Dictionary<ushort, PagedList?> _paged = [];
     private readonly RecordWriter _message = new();
     private readonly RecordWriter _chunks = new();
     private readonly ulong[] _sums = new ulong[Limits.DigestBuckets];
@@ -56,6 +59,22 @@ internal sealed class PartitionServer(IReplica replica, PeerPartitions shared, R
         return new ApplyJob(answer) { Step = closer.Length > 0 ? load : null, IsReady = canLock, NeedsPause = true, Release = () => removals?.Dispose() };
     }
 
+    /// <summary>Abandons the current round.</summary>
+    public void Stop()
+    {
+        foreach (PagedList list in _paged.Values.OfType<PagedList>())
+        {
+            // A read may still be using it.
+            _ = _reading.ContinueWith(_ => list.Keys.Dispose(), CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
+        }
+
+        _paged.Clear();
+        _served.Clear();
+        _read.Clear();
+        _inFlight.Clear();
+        _inFlightBytes = 0;
+    }
+
     /// <summary>Compares roots.</summary>
     /// <param name="roots">The peer's.</param>
     /// <param name="differing">Receives the partitions that differ: this node may lack something as well.</param>
@@ -65,10 +84,7 @@ internal sealed class PartitionServer(IReplica replica, PeerPartitions shared, R
         if (roots.Round != _round)
         {
             _round = roots.Round;
-            _served.Clear();
-            _read.Clear();
-            _inFlight.Clear();
-            _inFlightBytes = 0;
+            Stop();
         }
 
         VersionVector common = replica.Applied;
@@ -193,9 +209,32 @@ internal sealed class PartitionServer(IReplica replica, PeerPartitions shared, R
             return;
         }
 
-        IEnumerable<ReadOnlyMemory<byte>> chunks = _read[keys.Partition].Removals
-            .Concat(_partitions.ReadDiffering(keys.Partition, keys.Buckets, keys.Keys, options.ChunkBytes));
-        _served.Enqueue(new ServedPartition(keys.Partition, chunks.GetEnumerator()));
+        IEnumerable<ReadOnlyMemory<byte>> removals = _read[keys.Partition].Removals;
+        if (keys.IsWholeList)
+        {
+            _served.Enqueue(new ServedPartition(
+                keys.Partition, removals.Concat(_partitions.ReadDiffering(keys.Partition, keys.Buckets, keys.Keys, options.ChunkBytes)).GetEnumerator()));
+            return;
+        }
+
+        // Each page is answered once, and the numbers of the pieces run on.
+        if (keys.Page == (_paged.TryGetValue(keys.Partition, out PagedList? before) ? before?.Pages : 0))
+        {
+            IPeerKeyList list = before?.Keys ?? _partitions.CreateKeyList(keys.Partition);
+            var served = new ServedPartition(keys.Partition, AnswerPage(list, keys, removals)) { Sent = before?.Last.Sent ?? 0, EndsPagedList = !keys.HasMore };
+            _paged[keys.Partition] = new PagedList(list, keys.Page + 1, served);
+            _served.Enqueue(served);
+        }
+    }
+
+    /// <summary>Only the last page is answered with records.</summary>
+    private IEnumerator<ReadOnlyMemory<byte>> AnswerPage(IPeerKeyList list, KeysMessage page, IEnumerable<ReadOnlyMemory<byte>> removals)
+    {
+        list.Add(page.Keys);
+        foreach (ReadOnlyMemory<byte> chunk in page.HasMore ? [] : removals.Concat(list.ReadDiffering(page.Buckets, options.ChunkBytes)))
+        {
+            yield return chunk;
+        }
     }
 
     public void Take(JoinedMessage joined)
@@ -232,6 +271,12 @@ internal sealed class PartitionServer(IReplica replica, PeerPartitions shared, R
             else if (served.Pieces.TryDequeue(out byte[]? piece))
             {
                 bool isLast = served is { State: ReadState.AllRead, Pieces.Count: 0 };
+                if (isLast && served.EndsPagedList && _paged[served.Partition] is { } list)
+                {
+                    _paged[served.Partition] = null;
+                    list.Keys.Dispose();
+                }
+
                 return Seal(isLast ? _served.Dequeue() : served, piece, isLast);
             }
             else
@@ -286,6 +331,9 @@ internal sealed class PartitionServer(IReplica replica, PeerPartitions shared, R
         AllRead,
     }
 
+    /// <summary>A key list, the number of its pages so far, and the answer to the latest.</summary>
+    private sealed record PagedList(IPeerKeyList Keys, uint Pages, ServedPartition Last);
+
     /// <summary>Partitions in which the same is applied.</summary>
     private sealed record VectorGroup(VersionVector Vector, byte[] Bytes, List<ushort> Partitions);
 
@@ -308,6 +356,8 @@ internal sealed class PartitionServer(IReplica replica, PeerPartitions shared, R
 
         /// <summary>Pieces that are read and not sent.</summary>
         public Queue<byte[]> Pieces { get; } = new();
+
+        public bool EndsPagedList { get; init; }
 
         /// <summary>Pieces sent.</summary>
         public uint Sent { get; set; }

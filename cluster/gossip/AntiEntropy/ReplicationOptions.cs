@@ -78,6 +78,9 @@ internal sealed record ReplicationOptions
     /// <summary>Bytes of records on their way to one peer, or being joined there.</summary>
     public long BulkWindowBytes { get => field > 0 ? field : Math.Min(1024 * 1024, Budget.WindowBytes); init; }
 
+    /// <summary>A page of a key list is closed at about this size. The lists that a peer has yet to answer take one bulk window.</summary>
+    public long KeyPageBytes { get => field > 0 ? field : Math.Max(1, BulkWindowBytes / 4); init; }
+
     /// <summary>Bytes a second sent for repair and bootstrap, to all peers together; 0 for no bound.</summary>
     public long BulkBytesPerSecond { get; init; }
 

@@ -9,7 +9,10 @@ namespace Marekvs.Cluster.Gossip.Reads;
 /// <remarks>However few they are, the store may have to pass over the removed rows of all that was dropped.</remarks>
 internal sealed class StrayCopies(IReplica replica, ReadOptions options, PartitionKeeper partitions, BackgroundReader background)
 {
+    private const int PageBytes = 64 * 1024;
+
     private readonly Queue<KeyName> _found = new();
+    private IEnumerator<KeyName>? _rest;
     private Task _listing = Task.CompletedTask;
     private long _listAt;
     private ushort _next;
@@ -19,18 +22,24 @@ internal sealed class StrayCopies(IReplica replica, ReadOptions options, Partiti
     /// <param name="key">The key.</param>
     public bool TryTake(long now, out KeyName key)
     {
-        if (_listing.IsCompleted && _found.Count == 0 && now >= _listAt)
+        if (_listing.IsCompleted && _found.Count == 0 && (_rest ?? BeginListing(now)) is { } keys)
         {
-            _listAt = now + options.SweepMilliseconds;
-            ListNext();
+            _rest = null;
+            _listing = background(() => ReadPage(keys));
         }
 
         key = default;
         return _listing.IsCompleted && _found.TryDequeue(out key);
     }
 
-    private void ListNext()
+    private IEnumerator<KeyName>? BeginListing(long now)
     {
+        if (now < _listAt)
+        {
+            return null;
+        }
+
+        _listAt = now + options.SweepMilliseconds;
         List<ushort> due = [];
         for (int i = 0; i < options.SweepPartitions; i++, _next = (ushort)((_next + 1) % Limits.Partitions))
         {
@@ -40,17 +49,17 @@ internal sealed class StrayCopies(IReplica replica, ReadOptions options, Partiti
             }
         }
 
-        if (due.Count > 0)
-        {
-            _listing = background(() => due.ForEach(List));
-        }
+        return due.Count == 0 ? null : due.SelectMany(replica.Copies.EnumerateCopies, static (partition, name) => new KeyName(partition, name)).GetEnumerator();
     }
 
-    private void List(ushort partition)
+    private void ReadPage(IEnumerator<KeyName> keys)
     {
-        foreach (byte[] name in replica.Copies.ListCopies(partition))
+        long bytes = 0;
+        for (; bytes < PageBytes && keys.MoveNext(); bytes += keys.Current.Name.Length)
         {
-            _found.Enqueue(new KeyName(partition, name));
+            _found.Enqueue(keys.Current);
         }
+
+        _rest = bytes < PageBytes ? null : keys;
     }
 }

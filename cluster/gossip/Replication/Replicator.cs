@@ -150,6 +150,7 @@ internal sealed class Replicator(
         session.Sender.Stop();
         session.Receiver.Start(now);
         _rounds += 1000;
+        session.Comparison.PagesKeyLists = version >= MessageVersions.PagedKeyLists;
         session.Comparison.Start(now, _rounds);
         UpdateWriters();
     }
@@ -161,6 +162,7 @@ internal sealed class Replicator(
             session.IsConnected = false;
             session.Sender.Stop();
             session.Comparison.Stop();
+            session.Server.Stop();
             Load.DownloadFrom(node)?.Stop();
             UpdateWriters();
         }

@@ -7,7 +7,10 @@ namespace Marekvs.Cluster.Gossip.Wire;
 internal static class MessageVersions
 {
     /// <summary>What this node speaks. Nodes of the first version say 0.</summary>
-    public const byte Own = 12;
+    public const byte Own = 13;
+
+    /// <summary>The first version that takes the key list of a repair in pages.</summary>
+    public const byte PagedKeyLists = 13;
 
     /// <summary>The first version that acknowledges large replies to forwarded commands.</summary>
     public const byte ReplyAcknowledgements = 12;

@@ -59,7 +59,14 @@ internal sealed class ChunkJoins(
     /// <summary>See <see cref="IPartitionStore.JoinTogether"/>.</summary>
     public ApplyOutcome? Join(ushort partition, ChunkList chunks, VersionVector theirs, Func<bool>? isWanted, bool mayWait)
     {
-        if (waits.HoldsPeers && mayWait && IsCachedPart(partition, chunks))
+        // A window of repair records is small, but the values that they are joined with need not be.
+        bool pausesRepair = waits.PausesStreams && !applyLock.IsHeld && context.Presence.IsWhole(partition);
+        if (pausesRepair && !mayWait)
+        {
+            return null;
+        }
+
+        if (pausesRepair || (waits.HoldsPeers && mayWait && IsCachedPart(partition, chunks)))
         {
             checkpoint();
         }
@@ -122,6 +129,7 @@ internal sealed class ChunkJoins(
         }
         finally
         {
+            waits.NoteLoaded(Preload.LoadedBytes);
             Preload.Release();
             _scratch.Clear();
         }

@@ -11,32 +11,11 @@ internal sealed class ChunkReader(KeyspaceData data, ColdReader reader)
 {
     private readonly KeyRange _ranges = new(data, reader);
 
-    /// <summary>See <see cref="IPartitionStore.ListKeys"/>.</summary>
-    public List<KeyDigest> ListKeys(ushort partition, byte[] buckets)
+    /// <summary>The keys of some buckets. One that has only tombstones has the hash 0.</summary>
+    public IEnumerable<KeyDigest> Digests(ushort partition, byte[] buckets)
     {
-        var supplies = new CallSupplies();
-        try
-        {
-            foreach (ColdKey key in reader.Keys.KeysOf(partition).Where(key => IsIn(buckets, key.Name)))
-            {
-                reader.Load(key, supplies);
-            }
-
-            var digests = new RecordDigests(data.Types);
-            Shard shard = data.ShardOf(partition);
-            lock (shard.Lock)
-            {
-                return
-                [
-                    .. shard.Table.OfPartition(partition).Where(entry => IsIn(buckets, entry.Name))
-                        .Select(entry => new KeyDigest(entry.Name, digests.Of(entry))).Where(key => key.Hash != 0),
-                ];
-            }
-        }
-        finally
-        {
-            supplies.Release();
-        }
+        var digests = new RecordDigests(data.Types);
+        return reader.Keys.Pass(partition, name => IsIn(buckets, name)).Select(key => new KeyDigest(key.Name, HashOf(partition, key, digests)));
     }
 
     /// <summary>See <see cref="IKeyCopies.HashOf"/>.</summary>
@@ -115,14 +94,10 @@ internal sealed class ChunkReader(KeyspaceData data, ColdReader reader)
         }
     }
 
-    /// <summary>See <see cref="IPartitionStore.ReadDiffering"/>.</summary>
-    public IEnumerable<ReadOnlyMemory<byte>> ReadDiffering(ushort partition, byte[] buckets, IReadOnlyList<KeyDigest> theirs, int bytesMax)
+    /// <summary>All chunks of some keys. Each is valid until the next is asked for.</summary>
+    public IEnumerable<ReadOnlyMemory<byte>> Read(ushort partition, IEnumerable<PassedKey> keys, int bytesMax)
     {
         var chunk = new RecordWriter();
-        HashSet<byte[]> named = new(theirs.Select(key => key.Name), SuffixComparer.Instance);
-        IEnumerable<PassedKey> keys = theirs
-            .Where(key => HashOf(partition, key.Name) != key.Hash).Select(key => new PassedKey(key.Name))
-            .Concat(reader.Keys.Pass(partition, name => IsIn(buckets, name) && !named.Contains(name)));
         PassYield pass = default;
         foreach (PassedKey key in keys)
         {
@@ -137,6 +112,35 @@ internal sealed class ChunkReader(KeyspaceData data, ColdReader reader)
             }
         }
     }
+
+    /// <summary>The keys of some buckets that a peer does not have as they are here, and then those that only it has.</summary>
+    public IEnumerable<PassedKey> FindDiffering(ushort partition, byte[] buckets, IReadOnlyList<KeyDigest> theirs)
+    {
+        var digests = new RecordDigests(data.Types);
+        var unmet = new Dictionary<byte[], ulong>(theirs.Count, SuffixComparer.Instance);
+        foreach (KeyDigest key in theirs)
+        {
+            unmet[key.Name] = key.Hash;
+        }
+
+        foreach (PassedKey key in reader.Keys.Pass(partition, name => IsIn(buckets, name)))
+        {
+            if (!unmet.Remove(key.Name, out ulong hash) || hash != HashOf(partition, key, digests))
+            {
+                yield return key;
+            }
+        }
+
+        foreach (byte[] name in unmet.Keys)
+        {
+            yield return new PassedKey(name);
+        }
+    }
+
+    /// <summary>A key whose head row has all of it is not loaded.</summary>
+    private ulong HashOf(ushort partition, in PassedKey key, RecordDigests digests) => key.Form == PassedRows.None
+        ? HashOf(partition, key.Name)
+        : digests.Of(reader.Keys.Decode(new ColdKey(data.HashOf(partition, key.Name), partition, key.Name), key.Head.Span));
 
     private static bool IsIn(byte[] buckets, ReadOnlySpan<byte> name)
     {

@@ -128,7 +128,7 @@ internal sealed class DigestScrub(
             }
 
             // Garbage afterwards, because dropping it would make the check begin again.
-            foreach (int looked in Check(_partition).Concat(_withDependents.SelectMany(garbage.Sweep)))
+            foreach (int looked in Check(_partition).Concat(FindGarbageCandidates(_partition).SelectMany(garbage.Sweep)))
             {
                 yield return looked;
             }
@@ -136,6 +136,18 @@ internal sealed class DigestScrub(
 
         _partition = 0;
         Interlocked.Increment(ref _rounds);
+    }
+
+    /// <summary>The keys that the check has noted, or all keys if those were too many to keep. It is lazy, and so follows the check.</summary>
+    private IEnumerable<ColdKey> FindGarbageCandidates(ushort partition)
+    {
+        IEnumerable<ColdKey> keys = _withDependents.Count <= AtOnceMax
+            ? _withDependents
+            : reader.Keys.Pass(partition).Select(key => new ColdKey(data.HashOf(key.Name), partition, key.Name));
+        foreach (ColdKey key in keys)
+        {
+            yield return key;
+        }
     }
 
     private IEnumerable<int> Check(ushort partition)
@@ -158,7 +170,11 @@ internal sealed class DigestScrub(
             foreach (PassedKey passed in reader.Keys.Pass(partition))
             {
                 var key = new ColdKey(data.HashOf(passed.Name), partition, passed.Name);
-                keys.Add(key);
+                if (keys.Count <= AtOnceMax)
+                {
+                    keys.Add(key);
+                }
+
                 yield return 1;
                 if (passed.Form == PassedRows.Value)
                 {
@@ -231,7 +247,7 @@ internal sealed class DigestScrub(
 
     private void NoteDependents(ColdKey key, KeyEntry entry)
     {
-        if (entry.Elements is { HasDependents: true })
+        if (entry.Elements is { HasDependents: true } && _withDependents.Count <= AtOnceMax)
         {
             _withDependents.Add(key);
         }

@@ -98,13 +98,17 @@ internal sealed class PartitionExchange(
 
     public bool HasOwnVector(ushort partition) => context.Applied.HasOwnVector(partition);
 
-    public IReadOnlyList<KeyDigest> ListKeys(ushort partition, ReadOnlySpan<byte> buckets) => chunks.ListKeys(partition, buckets.ToArray());
+    public IReadOnlyList<KeyDigest> ListKeys(ushort partition, ReadOnlySpan<byte> buckets) => [.. EnumerateKeys(partition, buckets.ToArray())];
+
+    public IEnumerable<KeyDigest> EnumerateKeys(ushort partition, byte[] buckets) => chunks.Digests(partition, buckets).Where(static key => key.Hash != 0);
+
+    public IPeerKeyList CreateKeyList(ushort partition) => new PeerKeyList(data, chunks, partition);
 
     public byte[]? ReadChunk(ushort partition, ReadOnlySpan<byte> name, ReadOnlySpan<byte> from, int bytesMax, RecordWriter chunk) =>
         chunks.Read(partition, name.ToArray(), from.ToArray(), bytesMax, chunk);
 
-    public IEnumerable<ReadOnlyMemory<byte>> ReadDiffering(
-        ushort partition, byte[] buckets, IReadOnlyList<KeyDigest> theirs, int bytesMax) => chunks.ReadDiffering(partition, buckets, theirs, bytesMax);
+    public IEnumerable<ReadOnlyMemory<byte>> ReadDiffering(ushort partition, byte[] buckets, IReadOnlyList<KeyDigest> theirs, int bytesMax) =>
+        chunks.Read(partition, chunks.FindDiffering(partition, buckets, theirs), bytesMax);
 
     public IPartitionWatch Watch(ushort partition, VersionVector theirs) => watches.Begin(partition, theirs);
 

@@ -87,33 +87,9 @@ internal sealed class KeyReader(KeyspaceData data, IStore store, ElementReader e
     public List<(ColdKey Key, long Deadline)> ReadDue(long now, int atMost) => data.StoredDeadlines.ReadDue(store, now, atMost)
         .ConvertAll(key => (new ColdKey(data.HashOf(key.Name), key.Partition, key.Name), key.Deadline));
 
-    /// <summary>The keys of a partition that have records, in the store or in memory.</summary>
-    /// <param name="partition">The partition.</param>
-    /// <param name="withBlank">Those as well of which memory only knows that they have none.</param>
-    /// <remarks>Memory is asked first: a key leaves it only when the store has it, so one that is on its way is seen.
-    /// </remarks>
-    /// <exception cref="StorageException">The store failed.</exception>
-    public List<ColdKey> KeysOf(ushort partition, bool withBlank = false)
-    {
-        Shard shard = data.ShardOf(partition);
-        List<ColdKey> resident;
-        lock (shard.Lock)
-        {
-            resident =
-            [
-                .. shard.Table.OfPartition(partition)
-                    .Where(entry => withBlank || !entry.IsBlank)
-                    .Select(entry => new ColdKey(entry.Hash, partition, entry.Name)),
-                .. shard.Table.UnsavedBlocksOf(partition).Select(name => new ColdKey(data.HashOf(name), partition, name)),
-            ];
-        }
-
-        return [.. StoredKeysOf(partition).UnionBy(resident, static key => key.Name, SuffixComparer.Instance)];
-    }
-
     /// <summary>See <see cref="PartitionPass.Read"/>.</summary>
-    public IEnumerable<PassedKey> Pass(ushort partition, Func<byte[], bool>? isWanted = null) =>
-        new PartitionPass(data, store, partition, _sparePages).Read(isWanted ?? (static _ => true));
+    public IEnumerable<PassedKey> Pass(ushort partition, Func<byte[], bool>? isWanted = null, bool withBlank = false) =>
+        new PartitionPass(data, store, partition, _sparePages) { WithBlank = withBlank }.Read(isWanted ?? (static _ => true));
 
     /// <summary>The same for one space.</summary>
     public IEnumerable<PassedKey> Pass(int space, ushort partition) =>
@@ -121,22 +97,6 @@ internal sealed class KeyReader(KeyspaceData data, IStore store, ElementReader e
 
     private static StoredKey? Describe(ulong hash, byte[] name, ReadOnlySpan<byte> row) =>
         HeadRow.Read(row) is { TypeOrder: byte type } head ? new StoredKey(hash, name, KeyHash.PartitionOf(hash), type, head.Deadline) : null;
-
-    private List<ColdKey> StoredKeysOf(ushort partition)
-    {
-        var keys = new List<ColdKey>();
-        foreach (int space in data.Databases.SpacesIn(partition).Where(space => !data.Purge.Hides(space, partition)))
-        {
-            using IStoreScan scan = store.Scan(
-                StorageKeys.Head(space, KeyHash.FirstOf(partition)), StorageKeys.Head(space, KeyHash.FirstOf(partition + 1)));
-            while (scan.MoveNext())
-            {
-                keys.Add(new ColdKey(StorageKeys.HashIn(scan.Key), partition, StorageKeys.NameIn(scan.Key).ToArray()));
-            }
-        }
-
-        return keys;
-    }
 
     /// <returns>False if its large value is gone.</returns>
     private bool TryFill(KeyEntry entry, in HeadRow head, in ColdKey key)

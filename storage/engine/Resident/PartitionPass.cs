@@ -22,6 +22,9 @@ internal sealed class PartitionPass(KeyspaceData data, IStore store, ushort part
     private readonly Shard _shard = data.ShardOf(partition);
     private readonly List<PassedKey> _page = [];
 
+    /// <summary>Whether it includes the keys of which memory only knows that they have no records.</summary>
+    public bool WithBlank { get; init; }
+
     /// <summary>Each key that may have records, once.</summary>
     /// <param name="isWanted">Tells by its name whether a key is meant.</param>
     /// <param name="spaces">The only spaces that have such keys, if known.</param>
@@ -62,7 +65,7 @@ internal sealed class PartitionPass(KeyspaceData data, IStore store, ushort part
         {
             return
             [
-                .. _shard.Table.OfPartition(partition).Where(entry => take(entry.Name) && !entry.IsBlank).Select(entry => entry.Name),
+                .. _shard.Table.OfPartition(partition).Where(entry => take(entry.Name) && (WithBlank || !entry.IsBlank)).Select(entry => entry.Name),
                 .. _shard.Table.UnsavedBlocksOf(partition).Where(take),
             ];
         }

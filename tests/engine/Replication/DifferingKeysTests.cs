@@ -124,7 +124,7 @@ public sealed class DifferingKeysTests : IAsyncDisposable
         KeyDigest theirs = Partitions.ListKeys(Partition, AllBuckets)[0];
         await _runner.Keyspace.ReloadAsync();
         Assert.HasCount(499, Read(theirs).ToArray());
-        Assert.AreEqual(1, _runner.Keyspace.Statistics.ResidentKeys);
+        Assert.AreEqual(0, _runner.Keyspace.Statistics.ResidentKeys);
     }
 
     [TestMethod]
