@@ -54,13 +54,8 @@ internal sealed class ClusterCommands(IClusterTopology topology, IKeyspaceCalls 
         }
 
         List<byte[]> names = new(KeysAtFirst);
-        SlotKeys.Visit(keyspace, call.Keyspace, new SlotSet((int)slot), name =>
-        {
-            if (names.Count < most)
-            {
-                names.Add(name);
-            }
-        });
+        SlotKeys.Visit(keyspace, call.Keyspace, new SlotSet((int)slot), names.Add, hasEnough: () => names.Count >= most);
+        names = names[..(int)Math.Min(most, names.Count)];
         call.Writer.Array(names.Count);
         foreach (byte[] name in names)
         {

@@ -13,14 +13,14 @@ internal static class SlotKeys
     public const int Step = 1000;
 
     /// <summary>Visits the keys that the call's database has in some slots.</summary>
-    public static void Visit(IKeyspaceCalls calls, KeyspaceCall keyspace, SlotSet slots, Action<byte[]> visit)
+    public static void Visit(IKeyspaceCalls calls, KeyspaceCall keyspace, SlotSet slots, Action<byte[]> visit, Func<bool>? hasEnough = null)
     {
         ulong cursor = 0;
         foreach (ushort partition in Enumerable.Range(0, Limits.Slots).Where(slots.Contains).Select(slot => KeyAddress.PartitionOfSlot((ushort)slot)))
         {
             for (cursor = Math.Max(cursor, calls.ScanCursorOf(partition)); cursor < calls.ScanCursorOf(partition + 1);)
             {
-                if ((cursor = keyspace.ScanKeys(cursor, Step, Filter)) == 0)
+                if ((cursor = keyspace.ScanKeys(cursor, Step, Filter)) == 0 || hasEnough?.Invoke() == true)
                 {
                     return;
                 }
