@@ -200,7 +200,7 @@ internal sealed class CollectionWriter(KeyspaceData data, KeyRows rows)
     /// <summary>Whether a paged collection has lost its last record. Its head row would otherwise stay forever.</summary>
     private bool IsExhausted(KeyEntry entry, Collection elements) =>
         elements is { IsPaged: true, IsVisible: false, DigestSum: 0, Register.IsEmpty: true } &&
-        !Array.Exists(data.Tombstones.In(entry.Partition), record => record.Entry == entry);
+        data.Tombstones.Of(entry).Length == 0;
 
     /// <summary>Deletes the element rows of a collection that is small or empty.</summary>
     private void MoveIntoHead(KeyEntry entry, Collection elements)

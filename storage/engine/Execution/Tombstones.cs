@@ -32,7 +32,7 @@ internal sealed class Tombstones(KeyspaceData data, CausalContext context, ColdR
 
         var tombstones = new List<StoredElement>();
         IEnumerable<Tombstone> records = marked.Select(record => new Tombstone(record.Entry, record.Suffix))
-            .Concat(data.Tombstones.In(entry.Partition))
+            .Concat(data.Tombstones.Of(entry))
             .Where(record => ReferenceEquals(record.Entry, entry) && !IsValue(record.Suffix));
 
         // What a call is writing no owner knows, and its key says so only once it has ended.

@@ -13,6 +13,7 @@ internal sealed class TombstoneTable
 {
     private readonly Lock _lock = new();
     private readonly SortedDictionary<ushort, HashSet<Tombstone>> _records = [];
+    private readonly Dictionary<KeyEntry, int> _countsByKey = [];
     private readonly Queue<Tombstone> _turns = [];
 
     /// <summary>What came or went since the last checkpoint, and not both.</summary>
@@ -61,11 +62,11 @@ internal sealed class TombstoneTable
             {
                 // The key was dropped and has come again.
                 records.Remove(known);
-                Interlocked.Decrement(ref known.Entry.Pins);
+                Pin(known.Entry, -1);
             }
 
             records.Add(record);
-            Interlocked.Increment(ref record.Entry.Pins);
+            Pin(record.Entry, 1);
             _turns.Enqueue(record);
         }
     }
@@ -107,7 +108,7 @@ internal sealed class TombstoneTable
                 _changed[record] = new TombstoneChange(IsDeleted: true);
             }
 
-            Interlocked.Decrement(ref record.Entry.Pins);
+            Pin(record.Entry, -1);
         }
     }
 
@@ -186,6 +187,15 @@ internal sealed class TombstoneTable
         }
     }
 
+    /// <summary>Those of one key. Its partition is searched only if it has some.</summary>
+    public Tombstone[] Of(KeyEntry entry)
+    {
+        lock (_lock)
+        {
+            return _countsByKey.TryGetValue(entry, out int count) ? [.. _records[entry.Partition].Where(record => record.Entry == entry).Take(count)] : [];
+        }
+    }
+
     public Tombstone[] All()
     {
         lock (_lock)
@@ -216,6 +226,15 @@ internal sealed class TombstoneTable
         {
             _unwritten.Clear();
             _unwritten.TrimExcess();
+        }
+    }
+
+    private void Pin(KeyEntry entry, int change)
+    {
+        Interlocked.Add(ref entry.Pins, change);
+        if ((_countsByKey[entry] = _countsByKey.GetValueOrDefault(entry) + change) == 0)
+        {
+            _countsByKey.Remove(entry);
         }
     }
 
