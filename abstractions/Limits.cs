@@ -53,6 +53,9 @@ public static class Limits
     /// <param name="memoryMax">The memory for data.</param>
     public static long WorkingBytes(long memoryMax) => Math.Clamp(memoryMax / 8, 256 * 1024, 128 * 1024 * 1024);
 
+    /// <summary>Deletes that wait for the writes they cover go to disk beyond this much memory, or beyond <see cref="WorkingBytes"/>.</summary>
+    public const int PendingDeleteBytesMax = 16 * 1024 * 1024;
+
     /// <summary>A batch on its way to the store is committed at about this size.</summary>
     public const int BatchBytes = 512 * 1024;
 

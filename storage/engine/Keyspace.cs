@@ -208,7 +208,8 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
             options.Modules?.Extensions ?? [], _data, _context, _remembered.Held.All, store, _reader.Keys, _runner, _rounds, options.RunsInline, logger);
         options.Modules?.Attach(_modules);
         var tasks = new UpkeepTasks(
-            flushes, _waits.Arrivals, _sweeper, garbage, partitions, _learner, reaper, _scrub, new StoreCache(_data, store, _runner), _modules);
+            flushes, _waits.Arrivals, _sweeper, garbage, partitions, _learner, reaper, _scrub, new StoreCache(_data, store, _runner), _modules,
+            _waits.Memory);
         _upkeep = new Upkeep(
             _data, _context, journal, _rounds, tasks, new QuietCollection(_data, journal, _rounds, options.Process, time), options.RunsInline,
             logger);
@@ -893,6 +894,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         _modules.Load(_store);
         _data.Resets.AreInUse = state is { HasStoredResets: true };
         _data.Resets.Load(_store);
+        _context.Clears.Load(_store, state is { HasStoredClears: true });
         _data.LateDeadlines.Load(_store);
         _sweeper.Resume(_store);
         if (state is null)
@@ -927,6 +929,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
     private void Replay(Recovery recovery)
     {
         const int CheckEveryBytes = 16 * 1024;
+        const int ForgetEveryBytes = 256 * 1024;
         long from = Math.Max((long)_store.Watermark, JournalSegment.HeaderBytes);
         long lastCheckpoint = from;
         long started = _time.GetTimestamp();
@@ -938,9 +941,11 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
             _trims.BeforeReplay(entry);
             recovery.Apply(entry, end - JournalEntry.Padded(entry.Length));
             bool checksMemory = end / CheckEveryBytes != replayed / CheckEveryBytes;
+            bool spillsDeletes = end / ForgetEveryBytes != replayed / ForgetEveryBytes && _context.ForgetClears();
             replayed = end;
             _options.Opening?.Advance(end - from, _journal.End - from);
-            if (end - lastCheckpoint > _options.CheckpointBytes || _data.Resets.NeedsCheckpoint || (checksMemory && _data.Memory.IsAnyExceeded()))
+            if (end - lastCheckpoint > _options.CheckpointBytes || _data.Resets.NeedsCheckpoint || spillsDeletes ||
+                (checksMemory && _data.Memory.IsAnyExceeded()))
             {
                 _rounds.Run(end);
                 _data.Memory.Relieve();

@@ -50,7 +50,7 @@ internal sealed class Upkeep : IDisposable
         (_data, _context, _journal, _rounds, _tasks, _runsInline) = (data, context, journal, rounds, tasks, runsInline);
         _upkeep = new BackgroundRounds(
             logger,
-            Here(journal.RetryPrepare), Here(tasks.Arrivals.RunAgain), Here(context.Forget), Here(tasks.Tombstones.Sweep),
+            Here(journal.RetryPrepare), Here(tasks.Arrivals.RunAgain), Here(Forget), Here(tasks.Tombstones.Sweep),
             Here(tasks.Partitions.Sweep), Here(tasks.Learner.LearnIfDue), Here(LayToRest), Here(ReviewEviction),
             () => runsInline ? ReapAsync() : Task.Run(ReapAsync), Here(tasks.Modules.Tick), Here(tasks.Garbage.Sweep), Here(tasks.Scrub.Work));
         _checkpoints = new BackgroundRounds(logger, rounds.RunDueAsync, Here(rounds.ReclaimIfDue));
@@ -131,6 +131,14 @@ internal sealed class Upkeep : IDisposable
         _tickedEnd = end;
     }
 
+    private void Forget()
+    {
+        if (_context.Forget())
+        {
+            _tasks.Memory.PausePeers();
+        }
+    }
+
     private void Hasten()
     {
         _tick?.Change(TickInterval, TickInterval);
@@ -178,6 +186,7 @@ internal sealed class Upkeep : IDisposable
 /// <param name="Scrub">Checks digests.</param>
 /// <param name="Cache">Empties the cache of the store.</param>
 /// <param name="Modules">Delivers changes to modules, and reviews their memory.</param>
+/// <param name="Memory">Pauses replication for a checkpoint.</param>
 internal sealed record UpkeepTasks(
     FlushSweeper Flushes, ArrivalWaits Arrivals, TombstoneSweeper Tombstones, GarbageSweeper Garbage, PartitionSweeper Partitions,
-    StoredKeyLearner Learner, Reaper Reaper, DigestScrub Scrub, StoreCache Cache, ModuleRuntime Modules);
+    StoredKeyLearner Learner, Reaper Reaper, DigestScrub Scrub, StoreCache Cache, ModuleRuntime Modules, MemoryWaits Memory);

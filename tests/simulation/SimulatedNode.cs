@@ -151,6 +151,7 @@ internal sealed class SimulatedNode : IDisposable
         _keyspace = Keyspace.Open(
             options, _store, SimulatedModules.Table.Types, Time, new Random(_random.Next()), NullLogger.Instance);
         _keyspace.Faults = _options.Faults;
+        _keyspace.Context.PendingDeleteBytesMax = _options.PendingDeleteBytesMax;
 
         if (_options.GuardsStore)
         {

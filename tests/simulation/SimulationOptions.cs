@@ -61,6 +61,9 @@ internal sealed record SimulationOptions
     /// <summary>Bytes above which repair sends a value in parts.</summary>
     public int? SentWholeBytes { get; init; }
 
+    /// <inheritdoc cref="Abstractions.Limits.PendingDeleteBytesMax"/>
+    public int PendingDeleteBytesMax { get; init; } = Abstractions.Limits.PendingDeleteBytesMax;
+
     /// <summary>Whether replicas apply all entries in parts.</summary>
     public bool SplitsEveryEntry { get; init; }
 

@@ -42,6 +42,7 @@ public sealed class SimulationTests
         ["slices"] = static seed => SimulationOptions.From(seed) with { LargeKeyRecords = 1 },
         ["split-entries"] = static seed => SimulationOptions.From(seed) with { SplitsEveryEntry = true, LargeKeyRecords = 16, HasFlushes = seed % 4 == 0 },
         ["paged-lists"] = SimulationOptions.WithPagedKeyLists,
+        ["stored-deletes"] = static seed => (seed % 2 == 0 ? SimulationOptions.WithNewcomers(seed) : SimulationOptions.From(seed)) with { PendingDeleteBytesMax = 0 },
         ["renames"] = static seed => SimulationOptions.From(seed) with { Families = Workload.Renames, LargeKeyRecords = 1, RangeTombstoneElements = 2 },
         ["trims"] = static seed => SimulationOptions.From(seed) with { Families = Workload.Trims, RangeTombstoneElements = 1 },
         ["sliced-trims"] = static seed => SimulationOptions.From(seed) with { Families = Workload.Trims, LargeKeyRecords = 1 },
@@ -112,6 +113,10 @@ public sealed class SimulationTests
     [TestMethod]
     public void KeyListsInPages_ManySeeds_ConvergeAndLoseNothing() =>
         RunMany(Seeds.Parse(Environment.GetEnvironmentVariable(SeedsVariable) ?? $"{FamilySeeds}"), "paged-lists");
+
+    [TestMethod]
+    public void PendingDeletesOnDisk_ManySeeds_BringNothingBack() =>
+        RunMany(Seeds.Parse(Environment.GetEnvironmentVariable(SeedsVariable) ?? $"{FamilySeeds}"), "stored-deletes");
 
     [TestMethod]
     public void Streams_WhereNothingIsCompared_BringEverything() => RunMany((1, StreamSeeds), "streams");

@@ -150,6 +150,12 @@ public interface IPartitionStore
     /// <param name="partition">0 to 4095.</param>
     IEnumerable<ReadOnlyMemory<byte>> ReadStoredRemovals(ushort partition) => [];
 
+    /// <summary>Changes when stored removals are discarded that a vector read earlier does not make up for. If that happens
+    /// before <see cref="ReadStoredRemovals"/> has been read to its end, the comparison has to start again.</summary>
+    /// <param name="partition">0 to 4095.</param>
+    /// <returns>0 if there are none of that kind.</returns>
+    long RemovalsGenerationOf(ushort partition) => 0;
+
     /// <summary>Prepares to send a key in parts. The partition is locked, and the key is kept in memory.</summary>
     /// <param name="key">The key.</param>
     /// <param name="arrived">Called, on any thread, whenever a part has been read.</param>

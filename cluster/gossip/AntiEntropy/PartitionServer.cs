@@ -184,7 +184,8 @@ internal sealed class PartitionServer(IReplica replica, PeerPartitions shared, R
         bool isWithheld = options.Fault == ExchangeFault.WithholdRemovals;
         var read = new ReadPartition(
             version, written, shared.DropsOf(partition), shared.VectorToTell(partition, context.Applied),
-            isWithheld ? [] : _partitions.ReadStoredRemovals(partition).Concat(context.Removals.Select(static chunk => (ReadOnlyMemory<byte>)chunk)));
+            isWithheld ? [] : _partitions.ReadStoredRemovals(partition).Concat(context.Removals.Select(static chunk => (ReadOnlyMemory<byte>)chunk)),
+            _partitions.RemovalsGenerationOf(partition));
         _read[partition] = read;
 
         // A peer that has nothing to ask for says nothing, and what is owed to it would never be confirmed.
@@ -197,7 +198,7 @@ internal sealed class PartitionServer(IReplica replica, PeerPartitions shared, R
     /// <summary>Whether a partition may go on being told of. What was let go of since the peer was told what is applied
     /// here would look like deletes.</summary>
     private bool IsStill(ushort partition) => shared.Serves(partition) &&
-        _read.TryGetValue(partition, out ReadPartition? read) && read.Drops == shared.DropsOf(partition) &&
+        _read.TryGetValue(partition, out ReadPartition? read) && !read.LacksRemovals && read.Drops == shared.DropsOf(partition) &&
         !_partitions.IsBehind(partition, read.Applied);
 
     /// <summary>The peer names its keys in the buckets that differ.</summary>
@@ -209,7 +210,7 @@ internal sealed class PartitionServer(IReplica replica, PeerPartitions shared, R
             return;
         }
 
-        IEnumerable<ReadOnlyMemory<byte>> removals = _read[keys.Partition].Removals;
+        IEnumerable<ReadOnlyMemory<byte>> removals = ReadRemovals(keys.Partition, _read[keys.Partition]);
         if (keys.IsWholeList)
         {
             _served.Enqueue(new ServedPartition(
@@ -225,6 +226,16 @@ internal sealed class PartitionServer(IReplica replica, PeerPartitions shared, R
             _paged[keys.Partition] = new PagedList(list, keys.Page + 1, served);
             _served.Enqueue(served);
         }
+    }
+
+    private IEnumerable<ReadOnlyMemory<byte>> ReadRemovals(ushort partition, ReadPartition read)
+    {
+        foreach (ReadOnlyMemory<byte> chunk in read.Removals)
+        {
+            yield return chunk;
+        }
+
+        read.LacksRemovals = read.Generation != 0 && read.Generation != _partitions.RemovalsGenerationOf(partition);
     }
 
     /// <summary>Only the last page is answered with records.</summary>
@@ -343,8 +354,13 @@ internal sealed class PartitionServer(IReplica replica, PeerPartitions shared, R
     /// <param name="Drops">How often it had been dropped.</param>
     /// <param name="Applied">What was applied there.</param>
     /// <param name="Removals">What neither vector nor digest tell.</param>
+    /// <param name="Generation">See <see cref="IPartitionStore.RemovalsGenerationOf"/>.</param>
     private sealed record ReadPartition(
-        long Version, Stamp Written, int Drops, VersionVector Applied, IEnumerable<ReadOnlyMemory<byte>> Removals);
+        long Version, Stamp Written, int Drops, VersionVector Applied, IEnumerable<ReadOnlyMemory<byte>> Removals, long Generation)
+    {
+        /// <summary>Whether some were discarded before they were read.</summary>
+        public bool LacksRemovals { get; set; }
+    }
 
     /// <summary>A partition whose records are on their way.</summary>
     private sealed class ServedPartition(ushort partition, IEnumerator<ReadOnlyMemory<byte>> chunks)

@@ -44,7 +44,8 @@ internal sealed class PartitionRows(IStore store, PartitionSet partitions) : IDi
         StorageKeys.LargeValues => HasHash(StorageKeys.HashIn(key)),
         StorageKeys.ValuePages => HasHash(StorageKeys.HashIn(key)) || _movedObjects.Contains(StorageKeys.ReadValuePage(key).ObjectId),
         StorageKeys.Slices => partitions.Contains(StorageKeys.ReadSlice(key).Partition),
-        StorageKeys.TombstoneSpace or StorageKeys.CounterResets => partitions.Contains(BinaryPrimitives.ReadUInt16BigEndian(key[1..])),
+        StorageKeys.TombstoneSpace or StorageKeys.CounterResets or StorageKeys.PendingDeletes =>
+            partitions.Contains(BinaryPrimitives.ReadUInt16BigEndian(key[1..])),
         _ => true,
     };
 

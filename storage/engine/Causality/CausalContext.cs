@@ -64,6 +64,9 @@ internal sealed class CausalContext
     /// <summary>Deletes that something may still arrive for.</summary>
     public PendingClears Clears { get; }
 
+    /// <inheritdoc cref="Limits.PendingDeleteBytesMax"/>
+    public int PendingDeleteBytesMax { get; set; } = Limits.PendingDeleteBytesMax;
+
     /// <summary>The writes that a blind write made here replaces.</summary>
     public WriteHorizon Horizon { get; }
 
@@ -288,10 +291,16 @@ internal sealed class CausalContext
     }
 
     /// <summary>Forgets what waited only for others to know of it.</summary>
-    public void Forget()
+    /// <returns>Whether so many deletes remain that a checkpoint has to move them to the store.</returns>
+    public bool Forget()
     {
         Applied.Fold();
+        return ForgetClears();
+    }
 
+    /// <inheritdoc cref="Forget"/>
+    public bool ForgetClears()
+    {
         // A flush may name partitions that are not held, whose own vectors do not advance.
         bool isApplied(ushort partition, Dot dot) =>
             IsApplied(partition != JournalEntry.EveryPartition && Presence.IsHeld(partition) ? partition : JournalEntry.EveryPartition, dot);
@@ -306,6 +315,8 @@ internal sealed class CausalContext
                 }
             }
         }
+
+        return Clears.SpillBeyond(Math.Min(PendingDeleteBytesMax, _data.Memory.WorkingBytes));
     }
 
     /// <summary>See <see cref="Abstractions.Records.KeyspaceCall.ArrivedThrough"/>.</summary>

@@ -1,4 +1,6 @@
+using Marekvs.Abstractions;
 using Marekvs.Abstractions.Crdt;
+using Marekvs.Abstractions.Storage;
 using Marekvs.Storage.Engine.Journal;
 using Marekvs.Storage.Engine.Resident;
 
@@ -10,9 +12,14 @@ namespace Marekvs.Storage.Engine.Causality;
 /// applied vector says the same. The one of a FLUSHALL also turns away increments of counters that began before it, and
 /// for that is kept until every node has taken the flush in, those that are away too.
 /// </summary>
+/// <remarks>A node that joins or catches up keeps every delete of that time. If they outgrow memory, a checkpoint moves those of whole keys
+/// to <see cref="StoredClears"/>, and a lookup by name then reads the store.</remarks>
 internal sealed class PendingClears
 {
-    private static readonly List<PendingClear> None = [];
+    /// <summary>About the memory of a delete without its name.</summary>
+    private const int ClearBytes = 320;
+
+    private static readonly ClearList None = new();
 
     /// <summary>Marks a range tombstone in the partition field of the checkpoint state.</summary>
     private const ushort RangeFlag = 0x8000;
@@ -22,7 +29,14 @@ internal sealed class PendingClears
     /// <summary>By partition: every record that is joined looks through those of its own, and there may be thousands.
     /// </summary>
     /// <remarks>The runtime has precompiled code for these types. With others, the first flush would wait for the JIT under its locks.</remarks>
-    private readonly Dictionary<int, List<PendingClear>> _clears = [];
+    private readonly Dictionary<int, ClearList> _clears = [];
+
+    // The partitions whose rows are obsolete, and what the running checkpoint deletes and writes.
+    private List<int> _obsolete = [];
+    private (List<int> Obsolete, HashSet<PendingClear> Moved) _saving = ([], []);
+    private StoredClears? _rows;
+    private long _generations;
+    private bool _needsSpill;
 
     private volatile bool _isEmpty = true;
     private volatile bool _mayHaveRanges;
@@ -32,6 +46,12 @@ internal sealed class PendingClears
     public bool MayHaveRanges => _mayHaveRanges;
 
     public bool IsEmpty => _isEmpty;
+
+    /// <summary>Whether the store has ever had any, so that older programs must refuse it.</summary>
+    public bool UsesStore { get; private set; }
+
+    /// <summary>Whether a checkpoint has rows to delete.</summary>
+    public bool HasObsoleteRows => _obsolete.Count > 0;
 
     /// <summary>Whether a write is surely newer than all that any delete has seen. The one of everything may stay for
     /// as long as a node is away, and what is written meanwhile shall not take longer.</summary>
@@ -49,18 +69,13 @@ internal sealed class PendingClears
 
         lock (_lock)
         {
-            foreach (PendingClear clear in Of(JournalEntry.EveryPartition))
+            foreach (PendingClear clear in Of(JournalEntry.EveryPartition).All)
             {
                 newest = clear.Vector.Reaches(name) ? Stamp.Max(newest, clear.Vector.In(partition).Newest) : newest;
             }
-
-            foreach (PendingClear clear in Of(partition))
-            {
-                newest = name.SequenceEqual(clear.Name) ? Stamp.Max(newest, clear.Vector.Common.Newest) : newest;
-            }
         }
 
-        return newest;
+        return OfKey(partition, name).Aggregate(newest, static (most, clear) => Stamp.Max(most, clear.Vector.Common.Newest));
     }
 
     /// <summary>What the remembered flushes delete of a key.</summary>
@@ -80,11 +95,7 @@ internal sealed class PendingClears
     {
         lock (_lock)
         {
-            if (!_clears.TryGetValue(clear.Partition, out List<PendingClear>? others))
-            {
-                _clears.Add(clear.Partition, others = []);
-            }
-
+            ClearList others = ListFor(clear);
             if (clear.IsOfEverything)
             {
                 // Else whoever flushes again and again while a node is away would collect them.
@@ -92,9 +103,6 @@ internal sealed class PendingClears
             }
 
             others.Add(clear);
-            Volatile.Write(ref _newest, Math.Max(_newest, clear.Vector.Newest.Value));
-            _mayHaveRanges |= clear.Range is not null;
-            _isEmpty = false;
         }
     }
 
@@ -115,20 +123,20 @@ internal sealed class PendingClears
         int before = cell.Dots.Count + cell.Slots.Count + cell.Deadlines.Count;
         lock (_lock)
         {
-            foreach (PendingClear clear in Of(JournalEntry.EveryPartition))
+            foreach (PendingClear clear in Of(JournalEntry.EveryPartition).All)
             {
                 if (clear.Vector.Reaches(name))
                 {
                     cell.Clear(clear.Vector.In(partition), withCounters: true);
                 }
             }
+        }
 
-            foreach (PendingClear clear in Of(partition))
+        foreach (PendingClear clear in isValue ? [] : OfKey(partition, name, cell))
+        {
+            if (clear.Range is null)
             {
-                if (!isValue && clear.Range is null && name.SequenceEqual(clear.Name))
-                {
-                    cell.Clear(clear.Vector.Common);
-                }
+                cell.Clear(clear.Vector.Common);
             }
         }
 
@@ -140,17 +148,62 @@ internal sealed class PendingClears
     {
         lock (_lock)
         {
-            return Of(JournalEntry.EveryPartition).Concat(Of(partition)).Any(clear => IsAwaited(clear, partition, isApplied));
+            return Of(JournalEntry.EveryPartition).All.Concat(Of(partition).WithStored).Any(clear => IsAwaited(clear, partition, isApplied));
         }
     }
 
     /// <summary>The deletes of one key that are unswept, or reach beyond the applied vector.</summary>
-    public List<PendingClear> Awaited(ushort partition, byte[] name, Func<ushort, Dot, bool> isApplied)
+    public List<PendingClear> Awaited(ushort partition, byte[] name, Func<ushort, Dot, bool> isApplied) =>
+        [.. OfKey(partition, name).Where(clear => clear.IsUnswept || IsAwaited(clear, partition, isApplied))];
+
+    /// <summary>The range tombstones among those. They are all in memory.</summary>
+    public List<PendingClear> AwaitedRanges(ushort partition, byte[] name, Func<ushort, Dot, bool> isApplied)
     {
         lock (_lock)
         {
-            return Of(partition).FindAll(clear => name.AsSpan().SequenceEqual(clear.Name) &&
-                (clear.IsUnswept || IsAwaited(clear, partition, isApplied)));
+            return Of(partition).Find(name)?.FindAll(clear => clear.Range is not null && (clear.IsUnswept || IsAwaited(clear, partition, isApplied))) ?? [];
+        }
+    }
+
+    /// <summary>The deletes of one key. Given a record, it reads the store only if a stored one may affect that.</summary>
+    /// <exception cref="StorageException">The store failed.</exception>
+    public IReadOnlyList<PendingClear> OfKey(ushort partition, ReadOnlySpan<byte> name, Cell? record = null)
+    {
+        IReadOnlyList<PendingClear>? found;
+        lock (_lock)
+        {
+            found = Of(partition).Find(name);
+        }
+
+        // Memory first: a checkpoint may move them meanwhile.
+        return StoredVectorOf(partition) is { } vector && (record is null || CoversAny(vector, record)) && _rows!.Find(partition, name) is { } stored
+            ? [stored, .. found ?? []]
+            : found ?? [];
+    }
+
+    /// <summary>All that the stored deletes of a partition cover; null if it has none.</summary>
+    public VersionVector? StoredVectorOf(ushort partition)
+    {
+        if (!UsesStore || IsEmpty)
+        {
+            return null;
+        }
+
+        lock (_lock)
+        {
+            return Of(partition).Stored?.Vector.Common;
+        }
+    }
+
+    /// <summary>The deletes that <see cref="In"/> leaves out now. They are read as they are asked for.</summary>
+    public IEnumerable<PendingClear> StoredIn(ushort partition) => StoredVectorOf(partition) is null ? [] : _rows!.In(partition, partition + 1);
+
+    /// <summary>See <see cref="Abstractions.Cluster.IPartitionStore.RemovalsGenerationOf"/>.</summary>
+    public long GenerationOf(ushort partition)
+    {
+        lock (_lock)
+        {
+            return Of(partition).Generation;
         }
     }
 
@@ -164,32 +217,21 @@ internal sealed class PendingClears
 
         lock (_lock)
         {
-            return Of(partition).Count > 0;
+            return _clears.ContainsKey(partition);
         }
     }
 
-    /// <summary>The deletes of keys of a partition; or those of everything.</summary>
+    /// <summary>The deletes of keys of a partition that are in memory; or those of everything.</summary>
     public List<PendingClear> In(ushort partition)
     {
         lock (_lock)
         {
-            return [.. Of(partition)];
+            return [.. Of(partition).All];
         }
     }
 
     /// <summary>Whether a delete, or one that deletes all that it does, is remembered already.</summary>
-    public bool Has(PendingClear clear)
-    {
-        if (IsEmpty)
-        {
-            return false;
-        }
-
-        lock (_lock)
-        {
-            return Of(clear.Partition).Exists(known => known.Includes(clear));
-        }
-    }
+    public bool Has(PendingClear clear) => !IsEmpty && OfKey(clear.Partition, clear.Name).Any(known => known.Includes(clear));
 
     /// <summary>The origins that deletes speak of.</summary>
     public IEnumerable<Origin> Origins
@@ -198,7 +240,7 @@ internal sealed class PendingClears
         {
             lock (_lock)
             {
-                return [.. All.SelectMany(clear => clear.Vector.Largest.Entries).Select(entry => entry.Key).Distinct()];
+                return [.. SortedKeys().SelectMany(key => _clears[key].WithStored).SelectMany(clear => clear.Vector.Largest.Entries).Select(entry => entry.Key).Distinct()];
             }
         }
     }
@@ -236,8 +278,7 @@ internal sealed class PendingClears
             {
                 if (key == JournalEntry.EveryPartition ? unswept.IsEmpty : isHeld((ushort)key))
                 {
-                    _clears[key].RemoveAll(clear => !clear.IsUnswept && clear.SaysNothing(isApplied, stable, isActive));
-                    Tidy((ushort)key, _clears[key]);
+                    Drop((ushort)key, clear => clear.SaysNothing(isApplied, stable, isActive));
                 }
             }
         }
@@ -248,8 +289,74 @@ internal sealed class PendingClears
     {
         lock (_lock)
         {
-            Of(partition).RemoveAll(clear => !clear.IsUnswept && isWithOwners(clear));
-            Tidy(partition, Of(partition));
+            ClearList clears = Of(partition);
+            clears.RemoveAll(clear => !clear.IsUnswept && isWithOwners(clear));
+            if (clears.Stored is { } stored && isWithOwners(stored))
+            {
+                (clears.Stored, clears.Generation) = (null, 0);
+                _obsolete.Add(partition);
+            }
+
+            Tidy(partition, clears);
+        }
+    }
+
+    /// <summary>Summarizes the stored ones, when the node opens.</summary>
+    public void Load(IStore store, bool usesStore)
+    {
+        (_rows, UsesStore) = (new StoredClears(store), usesStore);
+        foreach (PendingClear clear in usesStore ? _rows.In(0, Limits.Partitions) : [])
+        {
+            NoteStored(clear);
+        }
+    }
+
+    /// <summary>Has the next checkpoint move deletes to the store if they take more than so much memory.</summary>
+    /// <returns>Whether it will.</returns>
+    public bool SpillBeyond(long bytesMax)
+    {
+        lock (_lock)
+        {
+            return _needsSpill = !IsEmpty &&
+                All.Where(clear => clear.IsOfWholeKey && !_saving.Moved.Contains(clear)).Sum(static clear => (long)ClearBytes + clear.Name.Length) > bytesMax;
+        }
+    }
+
+    /// <summary>A checkpoint takes its watermark. What an earlier one has failed to do is done again.</summary>
+    public void BeginCheckpoint()
+    {
+        lock (_lock)
+        {
+            _obsolete.AddRange(_saving.Obsolete.Where(partition => Of((ushort)partition).Stored is null));
+            _saving = (_obsolete, new HashSet<PendingClear>(_needsSpill ? All.Where(static clear => clear.IsOfWholeKey) : [], ReferenceEqualityComparer.Instance));
+            (_obsolete, _needsSpill) = ([], false);
+            foreach (PendingClear clear in _saving.Moved)
+            {
+                NoteStored(clear);
+            }
+        }
+    }
+
+    /// <summary>Adds its rows to the batch with the watermark. A replay from an earlier one may need the rows that it deletes.</summary>
+    /// <exception cref="StorageException">The store failed.</exception>
+    public void WriteRows(WriteBatch batch)
+    {
+        _saving.Obsolete.ForEach(partition => StoredClears.DeleteAll(batch, partition));
+        _rows?.Write(batch, _saving.Moved);
+    }
+
+    /// <summary>That batch is committed.</summary>
+    public void EndCheckpoint()
+    {
+        lock (_lock)
+        {
+            foreach (ushort partition in _saving.Moved.Select(static clear => clear.Partition).Distinct())
+            {
+                Of(partition).RemoveAll(_saving.Moved.Contains);
+                Tidy(partition, Of(partition));
+            }
+
+            _saving = ([], []);
         }
     }
 
@@ -259,8 +366,9 @@ internal sealed class PendingClears
     {
         lock (_lock)
         {
-            writer.WriteUInt32((uint)All.Count());
-            foreach (PendingClear clear in All)
+            PendingClear[] kept = [.. All.Where(clear => !_saving.Moved.Contains(clear))];
+            writer.WriteUInt32((uint)kept.Length);
+            foreach (PendingClear clear in kept)
             {
                 writer.WriteUInt16(clear.Range is null ? clear.Partition : (ushort)(clear.Partition | RangeFlag));
                 writer.WriteLength(clear.Name.Length);
@@ -299,7 +407,7 @@ internal sealed class PendingClears
         return clears;
     }
 
-    private IEnumerable<PendingClear> All => SortedKeys().SelectMany(partition => _clears[partition]);
+    private IEnumerable<PendingClear> All => SortedKeys().SelectMany(partition => _clears[partition].All);
 
     private List<int> SortedKeys()
     {
@@ -308,15 +416,34 @@ internal sealed class PendingClears
         return partitions;
     }
 
-    private List<PendingClear> Of(ushort partition) => _clears.GetValueOrDefault(partition) ?? None;
+    private ClearList Of(ushort partition) => _clears.GetValueOrDefault(partition) ?? None;
+
+    /// <summary>The list that a delete is about to be added to.</summary>
+    private ClearList ListFor(PendingClear clear)
+    {
+        Volatile.Write(ref _newest, Math.Max(_newest, clear.Vector.Newest.Value));
+        _mayHaveRanges |= clear.Range is not null;
+        _isEmpty = false;
+        return _clears.TryGetValue(clear.Partition, out ClearList? list) ? list : _clears[clear.Partition] = new ClearList();
+    }
+
+    private void NoteStored(PendingClear clear)
+    {
+        ClearList list = ListFor(clear);
+        list.Generation = list.Stored is null ? ++_generations : list.Generation;
+        (list.Stored, UsesStore) = (list.Stored?.Join(clear) ?? clear with { Name = [] }, true);
+    }
+
+    private static bool CoversAny(VersionVector vector, Cell cell) =>
+        cell.Dots.Any(dot => dot.HasPayload && vector.Covers(dot.Dot)) || cell.Deadlines.Any(entry => entry.IsLive && vector.Covers(new Dot(entry.Stamp, entry.Origin)));
 
     private static bool IsAwaited(PendingClear clear, ushort partition, Func<ushort, Dot, bool> isApplied) =>
         clear.Vector.In(partition).Entries.Any(entry => !isApplied(partition, new Dot(entry.Value, entry.Key)));
 
     /// <summary>Lets go of the list of a partition when nothing is in it.</summary>
-    private void Tidy(ushort partition, List<PendingClear> clears)
+    private void Tidy(ushort partition, ClearList clears)
     {
-        if (clears.Count == 0)
+        if (clears is { All.Count: 0, Stored: null })
         {
             _clears.Remove(partition);
             _isEmpty = _clears.Count == 0;
@@ -324,40 +451,4 @@ internal sealed class PendingClears
             Volatile.Write(ref _newest, _isEmpty ? 0 : _newest);
         }
     }
-}
-
-/// <summary>A delete that something may still arrive for.</summary>
-/// <param name="Partition">The key's partition, or <see cref="JournalEntry.EveryPartition"/>.</param>
-/// <param name="Name">The key; empty for everything.</param>
-/// <param name="Vector">What it deletes.</param>
-/// <param name="Stamp">When it was made.</param>
-internal sealed record PendingClear(ushort Partition, byte[] Name, ClearVector Vector, Stamp Stamp)
-{
-    public bool IsOfEverything => Partition == JournalEntry.EveryPartition;
-
-    /// <summary>The part of the collection that it deletes; null for all.</summary>
-    public RangeTombstone? Range { get; private init; }
-
-    public bool IsUnswept => Range is { IsSwept: false };
-
-    public static PendingClear OfRange(ushort partition, byte[] name, RangeTombstone range, Stamp stamp) =>
-        new(partition, name, new ClearVector(range.Vector), stamp) { Range = range };
-
-    /// <summary>How far the delete of a key reaches into the writes of a node; it covers its own.</summary>
-    public Stamp NewestBy(ushort node) =>
-        Vector.Common.Entries.Where(entry => entry.Key.Node == node).Select(entry => entry.Value).DefaultIfEmpty().Max();
-
-    /// <summary>Whether it says all that an earlier delete of the same does.</summary>
-    public bool Includes(PendingClear earlier) =>
-        earlier.Partition == Partition && earlier.Stamp <= Stamp && earlier.Name.AsSpan().SequenceEqual(Name) &&
-        Vector.Includes(earlier.Vector) && (Range is null || Range.ToElement().AsSpan().SequenceEqual(earlier.Range?.ToElement()));
-
-    /// <summary>Whether it only says what is known without it.</summary>
-    /// <param name="isApplied">Whether a dot is applied in a partition, or in all.</param>
-    /// <param name="stable">Everything up to here is applied everywhere.</param>
-    /// <param name="isActive">Whether an origin writes among the active replicas of a partition, or of all.</param>
-    public bool SaysNothing(Func<ushort, Dot, bool> isApplied, Stamp stable, Func<ushort, Origin, bool> isActive) =>
-        (!IsOfEverything || Stamp <= stable) && Vector.All.All(of => of.Vector.Entries.All(
-            entry => isApplied(IsOfEverything ? of.Partition : Partition, new Dot(entry.Value, entry.Key)) &&
-                (!IsOfEverything || isActive(of.Partition, entry.Key))));
 }

@@ -54,7 +54,7 @@ internal sealed class CheckpointRounds(
     /// <summary>Deletes within this time share one compaction.</summary>
     private static readonly TimeSpan ReclaimInterval = TimeSpan.FromSeconds(20);
 
-    private readonly Checkpointer _checkpointer = new(data, journal, store);
+    private readonly Checkpointer _checkpointer = new(data, journal, store, state.Clears);
     private readonly SemaphoreSlim _gate = new(1, 1);
     private readonly CancellationTokenSource _giveUp = new();
     private readonly TaskCompletionSource _storeFailed = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -154,7 +154,7 @@ internal sealed class CheckpointRounds(
             data.Subscriptions is { HasUnsaved: true };
         bool isFlushDue = state.AwaitsFlush || (time.GetElapsedTime(_endAt) >= QuietFor && _end != _quietFlushAt &&
             _end - _flushedTo > AheadMaxWhenQuiet);
-        if (isRequested || (isTime && (isBehind || ResetSweeper.IsDue(data.Resets))) || ahead >= pace.Bytes || isFlushDue)
+        if (isRequested || (isTime && (isBehind || state.Clears.HasObsoleteRows || ResetSweeper.IsDue(data.Resets))) || ahead >= pace.Bytes || isFlushDue)
         {
             (_quietFlushAt, _dueAt) = (isFlushDue ? _end : _quietFlushAt, journal.End);
             (long deletes, bool reclaims) = (journal.Room.Deletes, IsReclaimDue);

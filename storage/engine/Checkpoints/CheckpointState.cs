@@ -8,7 +8,7 @@ namespace Marekvs.Storage.Engine.Checkpoints;
 /// <summary>
 /// What a checkpoint says of the node, under the meta key "state", written in one batch with the watermark.
 /// <code>
-/// version u32 = 6 to 12 | journal identity 16 | origin u32 | hash seed u64 | closed in good order u8
+/// version u32 = 6 to 13 | journal identity 16 | origin u32 | hash seed u64 | closed in good order u8
 /// | what it has applied and what it knows of others (see ReplicationState)
 /// </code>
 /// The applied vectors cover what lies before the watermark in the journal; records in the store may be newer, which
@@ -37,6 +37,9 @@ internal sealed record CheckpointState(
     /// <summary>The same with counters that were renamed in a cluster.</summary>
     private const uint CounterRestampVersion = 12;
 
+    /// <summary>The same with pending deletes in rows of their own.</summary>
+    private const uint StoredClearVersion = 13;
+
     /// <summary>Versions 4, 5 and 6 are data formats 1, 2 and 3.</summary>
     private const uint FirstVersion = 4;
 
@@ -61,10 +64,14 @@ internal sealed record CheckpointState(
     /// <summary>See <see cref="Resident.HeadMoves.HasRestampedCounters"/>.</summary>
     public bool HasRestampedCounters { get; init; }
 
+    /// <summary>See <see cref="Causality.PendingClears.UsesStore"/>.</summary>
+    public bool HasStoredClears { get; init; }
+
     public void Write(RecordWriter writer)
     {
         writer.Clear();
-        writer.WriteUInt32(HasRestampedCounters ? CounterRestampVersion : HasStoredResets ? ResetVersion : HasIncomingValues ? IncomingVersion
+        writer.WriteUInt32(HasStoredClears ? StoredClearVersion : HasRestampedCounters ? CounterRestampVersion
+            : HasStoredResets ? ResetVersion : HasIncomingValues ? IncomingVersion
             : HasRestamps ? RestampVersion : HasMovedValues ? MovedVersion : HasPagedValues ? PagedVersion : Version);
         Identity.TryWriteBytes(writer.Reserve(16));
         writer.WriteUInt32(Origin.Value);
@@ -80,10 +87,10 @@ internal sealed record CheckpointState(
         {
             var reader = new RecordReader(bytes);
             uint version = reader.ReadUInt32();
-            if (version is < FirstVersion or > CounterRestampVersion)
+            if (version is < FirstVersion or > StoredClearVersion)
             {
                 throw new JournalException(
-                    $"The store was written by format version {version}; this program reads version {CounterRestampVersion}. Use the program that wrote it.");
+                    $"The store was written by format version {version}; this program reads version {StoredClearVersion}. Use the program that wrote it.");
             }
 
             var identity = new Guid(reader.ReadBytes(16));
@@ -99,6 +106,7 @@ internal sealed record CheckpointState(
                 HasIncomingValues = version >= IncomingVersion,
                 HasStoredResets = version >= ResetVersion,
                 HasRestampedCounters = version >= CounterRestampVersion,
+                HasStoredClears = version >= StoredClearVersion,
             };
         }
         catch (RecordFormatException e)

@@ -1,6 +1,7 @@
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Storage;
+using Marekvs.Storage.Engine.Causality;
 using Marekvs.Storage.Engine.Journal;
 using Marekvs.Storage.Engine.Resident;
 
@@ -31,6 +32,7 @@ internal sealed class Checkpointer
     private readonly KeyspaceData _data;
     private readonly JournalLog _journal;
     private readonly IStore _store;
+    private readonly PendingClears _clears;
     private readonly WriteBatch _batch = new();
     private readonly KeyRows _rows;
     private readonly CollectionWriter _collections;
@@ -48,9 +50,9 @@ internal sealed class Checkpointer
     // The memory of the largest recent batch.
     private long _peakBatchBytes;
 
-    public Checkpointer(KeyspaceData data, JournalLog journal, IStore store)
+    public Checkpointer(KeyspaceData data, JournalLog journal, IStore store, PendingClears clears)
     {
-        (_data, _journal, _store) = (data, journal, store);
+        (_data, _journal, _store, _clears) = (data, journal, store, clears);
         _rows = new KeyRows(data.Types, data.ResidentElementsMax, _batch);
         _blocks = new BlockWriter(_rows);
         _resets = new ResetSweeper(data, _batch);
@@ -84,6 +86,7 @@ internal sealed class Checkpointer
             }
 
             WriteTombstones(_data.Tombstones.Unwritten);
+            _clears.WriteRows(_batch);
             _data.LateDeadlines.Write(_batch);
             state = state with { HasPagedValues = _data.ValuePages.AreInUse, HasMovedValues = _data.ValuePages.HaveMoved };
             state = state with { HasStoredResets = _data.Resets.AreInUse, HasRestampedCounters = _data.Moves.HasRestampedCounters };
@@ -93,6 +96,7 @@ internal sealed class Checkpointer
             _data.Subscriptions?.Seal(_value.Written, _batch);
             _data.Moves.Write(_batch);
             Commit();
+            _clears.EndCheckpoint();
             _data.Tombstones.EndCheckpoint();
             _data.Digests.CloseEmptyFiles();
             _data.StoredDeadlines.NoteCheckpoint(_firstDeadline);

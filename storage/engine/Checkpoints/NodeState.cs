@@ -20,6 +20,8 @@ internal sealed class NodeState(
     /// <summary>Whether the node closes: everything is in the checkpoint then.</summary>
     public bool IsClosing { get; set; }
 
+    public PendingClears Clears => remembered.Clears;
+
     /// <summary>Takes the state, and the journal position it agrees with.</summary>
     /// <param name="watermark">The position, if it is known; else it is the end.</param>
     public (CheckpointState State, long Position) Take(long? watermark)
@@ -36,7 +38,8 @@ internal sealed class NodeState(
             long position = watermark ?? journal.End;
             WaitForCalls();
             data.Tombstones.BeginCheckpoint();
-            var state = new CheckpointState(journal.Identity, origin, hashSeed, IsClosing, remembered.Write(own));
+            Clears.BeginCheckpoint();
+            var state = new CheckpointState(journal.Identity, origin, hashSeed, IsClosing, remembered.Write(own)) { HasStoredClears = Clears.UsesStore };
             return (state, position);
         }
     }

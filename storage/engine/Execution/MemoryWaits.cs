@@ -41,6 +41,13 @@ internal sealed class MemoryWaits(KeyspaceData data, JournalLog journal)
         }
     }
 
+    /// <summary>Applies nothing more of peers until a checkpoint has ended.</summary>
+    public void PausePeers()
+    {
+        _holdsPeers = _pausesStreams = true;
+        data.Checkpoints.AskNow();
+    }
+
     /// <summary>Old values were loaded for a peer's entry. Even a tiny one can keep them in memory until the next checkpoint.</summary>
     public void NoteLoaded(long bytes) => Interlocked.Add(ref _loadedSinceResume, bytes);
 

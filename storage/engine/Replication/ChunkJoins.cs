@@ -144,7 +144,7 @@ internal sealed class ChunkJoins(
         }
 
         data.Packing.PackRecent(mask);
-        (bool mayScan, bool isLong) = (false, false);
+        (bool mayScan, bool isLong) = (context.Clears.StoredVectorOf(partition) is not null, false);
         _isCached = !context.Presence.IsWhole(partition);
         bool isDivisible = _isCached || !chunks.HasSeveral;
         for (ChunkList rest = chunks; rest.TryTake(out KeyChunk chunk);)

@@ -277,6 +277,7 @@ internal sealed class EntryApplier(
             }
 
             mayScan |= data.Types.KindOf(records.Tag) is not null && data.Resets.MayAffect(records.Partition, records.Name, records.Delta);
+            mayScan |= context.Clears.StoredVectorOf(records.Partition)?.Covers(new Dot(entry.Stamp, entry.Origin)) == true;
             if (key is { Value.HasPages: true } && records.Tag == data.Types.Single?.Kind.Tag)
             {
                 Preload.NeedPages(key, records.Delta);

@@ -80,6 +80,8 @@ internal sealed class PartitionExchange(
 
     public IEnumerable<ReadOnlyMemory<byte>> ReadStoredRemovals(ushort partition) => _removals.ReadStored(partition);
 
+    public long RemovalsGenerationOf(ushort partition) => context.Clears.GenerationOf(partition);
+
     public IValueTransfer? BeginTransfer(KeyName key, Action arrived) =>
         ValueTransfer.FindLarge(data, key) is null ? null : new ValueTransfer(data, reader, key, arrived);
 

@@ -45,7 +45,7 @@ internal sealed class RangeJoins(KeyspaceData data, CausalContext context)
     {
         if (clears.HasIn(entry.Partition) && data.Types.KindOf(suffix[0]) is RecordKind kind)
         {
-            foreach (PendingClear clear in clears.Awaited(entry.Partition, entry.Name, context.IsSettled))
+            foreach (PendingClear clear in clears.AwaitedRanges(entry.Partition, entry.Name, context.IsSettled))
             {
                 state = clear.Range is { } range && range.TryRemove(kind, suffix, state, out RecordState left) ? left : state;
             }

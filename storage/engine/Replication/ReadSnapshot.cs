@@ -116,7 +116,7 @@ internal sealed class ReadSnapshot(
             joins.Effects.Set(copy, suffix, RecordState.Read(_record.Written));
         }
 
-        context.Clears.In(copy.Partition).FindAll(clear => clear.Name.AsSpan().SequenceEqual(copy.Name)).ForEach(joins.Clears.Add);
+        context.Clears.OfKey(copy.Partition, copy.Name).ToList().ForEach(joins.Clears.Add);
         _entries.Add(copy.Hash, copy);
         return true;
     }

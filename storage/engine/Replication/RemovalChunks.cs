@@ -54,7 +54,10 @@ internal sealed class RemovalChunks(KeyspaceData data, CausalContext context, Co
     }
 
     /// <summary>See <see cref="Abstractions.Cluster.IPartitionStore.ReadStoredRemovals"/>.</summary>
-    public IEnumerable<ReadOnlyMemory<byte>> ReadStored(ushort partition)
+    public IEnumerable<ReadOnlyMemory<byte>> ReadStored(ushort partition) =>
+        context.Clears.StoredIn(partition).Select(static clear => (ReadOnlyMemory<byte>)Write(clear)).Concat(ReadStoredRecords(partition));
+
+    private IEnumerable<ReadOnlyMemory<byte>> ReadStoredRecords(ushort partition)
     {
         var chunk = new RecordWriter();
         var preload = new Preload(data, reader);
