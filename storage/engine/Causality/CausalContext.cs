@@ -47,6 +47,7 @@ internal sealed class CausalContext
         Cluster = cluster;
         Horizon = new WriteHorizon(applied);
         Counters = new CounterHistory(data, cluster);
+        Backpressure = new TombstoneBackpressure(data, this);
     }
 
     /// <summary>The node's clock.</summary>
@@ -72,6 +73,9 @@ internal sealed class CausalContext
 
     /// <summary>Recent totals of counters, for the blind writes of peers.</summary>
     public CounterHistory Counters { get; }
+
+    /// <summary>Limits the tombstones that streams leave.</summary>
+    public TombstoneBackpressure Backpressure { get; }
 
     /// <summary>Whose writes this node has heard of.</summary>
     public KnownOrigins Origins { get; } = new();

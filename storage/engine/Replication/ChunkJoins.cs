@@ -447,6 +447,7 @@ internal sealed class ChunkJoins(
             }
 
             context.Clock.Observe(_newest);
+            context.Backpressure.NoteRepair();
             entry ??= data.Resident.GetOrAdd(partition, chunk.Name);
             long deadline = entry.Deadline;
             bool wasExpired = entry is { HasContent: true, Deadline: not Cell.NoDeadline } && entry.IsExpired(context.Times.Read().Passed);
@@ -485,7 +486,7 @@ internal sealed class ChunkJoins(
     /// <summary>Walks the records of both sides in the order of their suffixes.</summary>
     private void FindChanges(ushort partition, in KeyChunk chunk, List<StoredElement> mine, VersionVector theirs)
     {
-        _cleared = context.Clears.NewestOf(partition, chunk.Name);
+        _cleared = chunk.Count == 0 ? Stamp.Zero : context.Clears.NewestOf(partition, chunk.Name);
         KeyChunk.Records records = chunk.Walk();
         bool hasMore = records.MoveNext();
         for (int at = 0; at < mine.Count || hasMore;)

@@ -112,7 +112,9 @@ internal sealed class EntryApplier(
             return IsOverBudget ? null : OutcomeOf(renames.Refuse(entry, BatchStart));
         }
 
-        return HasMemoryFor(entry) ? TryApply(entry, mask, mayWait) : ApplyOutcome.NoRoom;
+        // An entry in parts would start again from its first.
+        bool isHeld = !AppliesParts && context.Backpressure.Holds(new Dot(entry.Stamp, entry.Origin), entry.Records);
+        return !isHeld && HasMemoryFor(entry) ? TryApply(entry, mask, mayWait) : ApplyOutcome.NoRoom;
     }
 
     private static ApplyOutcome OutcomeOf(RenameVerdict verdict) => verdict == RenameVerdict.Skip ? ApplyOutcome.Applied : ApplyOutcome.OutOfPlace;

@@ -62,6 +62,7 @@ internal sealed class TombstoneSweeper(
             }
         }
 
+        context.Backpressure.Review();
         (_removals ??= new RemovalSweeper(data, context, reader, record => Prune(record))).Sweep();
     }
 

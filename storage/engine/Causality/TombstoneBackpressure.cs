@@ -1,0 +1,57 @@
+using Marekvs.Abstractions.Crdt;
+using Marekvs.Storage.Engine.Journal;
+using Marekvs.Storage.Engine.Resident;
+
+namespace Marekvs.Storage.Engine.Causality;
+
+/// <summary>A removal that arrives before what it removes, or behind a gap, leaves a tombstone in memory. While there are too many,
+/// such entries wait at their sender, until repair or another stream has brought the missing writes.</summary>
+internal sealed class TombstoneBackpressure(KeyspaceData data, CausalContext context)
+{
+    private const int TombstonesMin = 8 * 1024;
+
+    /// <summary>The missing writes may be lost for good. After so long without repair, streams continue whatever that takes.</summary>
+    private const int PatienceMilliseconds = 60_000;
+
+    private volatile bool _isActive;
+    private volatile bool _hasRepaired;
+    private long? _waitsSince;
+
+    /// <summary>Repair has joined a record.</summary>
+    public void NoteRepair() => _hasRepaired = true;
+
+    /// <summary>Called after each sweep, when the remaining tombstones are those that have to wait.</summary>
+    public void Review()
+    {
+        // Counter resets alone stay below that.
+        bool isFull = data.Tombstones.Count > Math.Max(TombstonesMin, data.Resets.TombstonesMax);
+        long now = context.Times.ElapsedMilliseconds;
+        _waitsSince = !isFull ? null : _hasRepaired ? now : _waitsSince ?? now;
+        (_isActive, _hasRepaired) = (now - _waitsSince < PatienceMilliseconds, false);
+    }
+
+    /// <summary>Whether a peer's entry, which has been validated, has to wait.</summary>
+    public bool Holds(Dot entry, JournalEntry.RecordEnumerator records)
+    {
+        while (_isActive && records.MoveNext())
+        {
+            bool isCell = records.Tag == StorageKeys.RegisterTag || data.Types.KindOf(records.Tag) is not null;
+            if (isCell && !CellCodec.TryReadSimple(records.Delta, out _, out _, out _) && !context.IsApplied(records.Partition, entry) &&
+                IsEarly(records.Partition, CellCodec.Read(records.Delta), entry.Origin))
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    private bool IsEarly(ushort partition, Cell delta, Origin writer)
+    {
+        // A stream without a gap settles its own writes.
+        bool isContinuous = context.Presence.IsHeld(partition) && context.Applied.IsContinuous(partition, writer);
+        return context.Presence.IsWhole(partition) && delta.Dots.Where(static dot => dot.State == DotState.Dead).Select(static dot => dot.Dot)
+            .Concat(delta.Deadlines.Where(static deadline => !deadline.IsLive).Select(static deadline => new Dot(deadline.Stamp, deadline.Origin)))
+            .Any(removed => !(isContinuous && removed.Origin == writer) && !context.IsSettled(partition, removed));
+    }
+}
