@@ -30,14 +30,21 @@ internal sealed class TombstoneBackpressure(KeyspaceData data, CausalContext con
         (_isActive, _hasRepaired) = (now - _waitsSince < PatienceMilliseconds, false);
     }
 
-    /// <summary>Whether a peer's entry, which has been validated, has to wait.</summary>
+    /// <summary>Whether a peer's entry has to wait. Its keys are locked and loaded.</summary>
     public bool Holds(Dot entry, JournalEntry.RecordEnumerator records)
     {
-        while (_isActive && records.MoveNext())
+        for (HashSet<ulong>? written = _isActive ? [] : null; written is not null && records.MoveNext();)
         {
+            ushort partition = records.Partition;
             bool isCell = records.Tag == StorageKeys.RegisterTag || data.Types.KindOf(records.Tag) is not null;
-            if (isCell && !CellCodec.TryReadSimple(records.Delta, out _, out _, out _) && !context.IsApplied(records.Partition, entry) &&
-                IsEarly(records.Partition, CellCodec.Read(records.Delta), entry.Origin))
+            if (!isCell || !context.Presence.IsWhole(partition) || context.IsApplied(partition, entry))
+            {
+                continue;
+            }
+
+            (Cell delta, ulong hash) = (CellCodec.Read(records.Delta), data.HashOf(partition, records.Name));
+            if (IsEarly(partition, delta, entry.Origin) ||
+                (written.Add(hash) && NeedsValue(delta) && data.ShardOf(partition).Find(hash, records.Name) is not { HasContent: true }))
             {
                 return true;
             }
@@ -46,11 +53,15 @@ internal sealed class TombstoneBackpressure(KeyspaceData data, CausalContext con
         return false;
     }
 
+    /// <summary>A TTL or a partial update waits for its value as a tombstone does.</summary>
+    private static bool NeedsValue(Cell delta) =>
+        !delta.IsVisible && (delta.Dots.Any(static dot => dot.State == DotState.Added) || delta.Deadlines.Any(static deadline => deadline.IsLive));
+
     private bool IsEarly(ushort partition, Cell delta, Origin writer)
     {
         // A stream without a gap settles its own writes.
         bool isContinuous = context.Presence.IsHeld(partition) && context.Applied.IsContinuous(partition, writer);
-        return context.Presence.IsWhole(partition) && delta.Dots.Where(static dot => dot.State == DotState.Dead).Select(static dot => dot.Dot)
+        return delta.Dots.Where(static dot => dot.State == DotState.Dead).Select(static dot => dot.Dot)
             .Concat(delta.Deadlines.Where(static deadline => !deadline.IsLive).Select(static deadline => new Dot(deadline.Stamp, deadline.Origin)))
             .Any(removed => !(isContinuous && removed.Origin == writer) && !context.IsSettled(partition, removed));
     }

@@ -112,9 +112,7 @@ internal sealed class EntryApplier(
             return IsOverBudget ? null : OutcomeOf(renames.Refuse(entry, BatchStart));
         }
 
-        // An entry in parts would start again from its first.
-        bool isHeld = !AppliesParts && context.Backpressure.Holds(new Dot(entry.Stamp, entry.Origin), entry.Records);
-        return !isHeld && HasMemoryFor(entry) ? TryApply(entry, mask, mayWait) : ApplyOutcome.NoRoom;
+        return HasMemoryFor(entry) ? TryApply(entry, mask, mayWait) : ApplyOutcome.NoRoom;
     }
 
     private static ApplyOutcome OutcomeOf(RenameVerdict verdict) => verdict == RenameVerdict.Skip ? ApplyOutcome.Applied : ApplyOutcome.OutOfPlace;
@@ -133,6 +131,12 @@ internal sealed class EntryApplier(
         if (!Preload.IsComplete || (mayScan && !mayWait))
         {
             return null;
+        }
+
+        // An entry in parts would start again from its first.
+        if (!AppliesParts && context.Backpressure.Holds(new Dot(entry.Stamp, entry.Origin), entry.Records))
+        {
+            return ApplyOutcome.NoRoom;
         }
 
         if (_renames.Count > 0 && renames.Decide(_renames, entry, BatchStart) is not RenameVerdict.Apply and var verdict)

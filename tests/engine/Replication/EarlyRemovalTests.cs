@@ -10,12 +10,15 @@ public sealed class EarlyRemovalTests
     private const int Keys = 10_000;
 
     [TestMethod]
-    [DataRow(false)]
-    [DataRow(true)]
-    public async Task Stream_WaitsForTheMissingWrites(bool byRepair)
+    [DataRow("DEL last", false)]
+    [DataRow("DEL last", true)]
+    [DataRow("SET last 2", false)]
+    [DataRow("EXPIRE last 100", false)]
+    [DataRow("EXPIRE hash 100", false)]
+    public async Task Stream_WaitsForTheMissingWrites(string write, bool byRepair)
     {
         await using Sites sites = await OpenAsync();
-        sites.B.Run("DEL last");
+        sites.B.Run(write);
 
         Assert.AreEqual(ApplyOutcome.NoRoom, Sites.Pull(sites.C, sites.B));
         if (byRepair)
@@ -28,7 +31,8 @@ public sealed class EarlyRemovalTests
         }
 
         Assert.AreEqual(ApplyOutcome.Applied, Sites.Pull(sites.C, sites.B));
-        Assert.AreEqual(0, sites.C.Keyspace.Data.Keys);
+        sites.PullAll();
+        sites.AssertSame();
     }
 
     [TestMethod]
@@ -37,10 +41,12 @@ public sealed class EarlyRemovalTests
         await using Sites sites = await OpenAsync();
         sites.B.Run("MSET a 1 b 2");
         sites.B.Run("DEL a");
+        sites.B.Run("EXPIRE b 100");
+        sites.B.Connection.RunTransaction([["HSET", "h", "f", "1"], ["SET", "c", "1"], ["EXPIRE", "h", "100"]]);
 
         Assert.AreEqual(ApplyOutcome.Applied, Sites.Pull(sites.C, sites.B));
 
-        Assert.AreEqual(1, sites.C.Keyspace.Data.Keys);
+        Assert.AreEqual(3, sites.C.Keyspace.Data.Keys);
     }
 
     [TestMethod]
@@ -61,6 +67,7 @@ public sealed class EarlyRemovalTests
         Array.ForEach(sites.All, static site => Sites.Of(site).Journal.Retain(0));
         string[] keys = [.. Enumerable.Range(0, Keys).Select(static key => $"k{key}")];
         sites.A.Connection.RunArguments(["MSET", "last", "1", .. keys.SelectMany(static key => (string[])[key, "1"])]);
+        sites.A.Run("HSET hash f 1");
         Sites.Pull(sites.B, sites.A);
         sites.B.Connection.RunArguments(["DEL", .. keys]);
         Assert.AreEqual(ApplyOutcome.Applied, Sites.Pull(sites.C, sites.B));
