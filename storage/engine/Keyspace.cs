@@ -941,7 +941,15 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
             _trims.BeforeReplay(entry);
             recovery.Apply(entry, end - JournalEntry.Padded(entry.Length));
             bool checksMemory = end / CheckEveryBytes != replayed / CheckEveryBytes;
-            bool spillsDeletes = end / ForgetEveryBytes != replayed / ForgetEveryBytes && _context.ForgetClears();
+            bool spillsDeletes = false;
+            if (end / ForgetEveryBytes != replayed / ForgetEveryBytes)
+            {
+                // The part of the upkeep that frees memory.
+                _sweeper.SweepInReplay();
+                _data.Packing.PackIdle(_time.GetUtcNow().ToUnixTimeSeconds());
+                spillsDeletes = _context.ForgetClears();
+            }
+
             replayed = end;
             _options.Opening?.Advance(end - from, _journal.End - from);
             if (end - lastCheckpoint > _options.CheckpointBytes || _data.Resets.NeedsCheckpoint || spillsDeletes ||

@@ -42,6 +42,23 @@ internal sealed class TombstoneSweeper(
             }
         }
 
+        SweepTable();
+        context.Backpressure.Review();
+        (_removals ??= new RemovalSweeper(data, context, reader, record => Prune(record))).Sweep();
+    }
+
+    /// <summary>A round between two entries of a replay, if there are too many. It leaves alone whatever depends on the time.</summary>
+    /// <exception cref="StorageException">The store failed.</exception>
+    public void SweepInReplay()
+    {
+        if (data.Tombstones.Count > data.Resets.TombstonesMax / 2)
+        {
+            SweepTable();
+        }
+    }
+
+    private void SweepTable()
+    {
         int kept = 0;
         for (int left = data.Tombstones.Count;
             left > 0 && kept < KeptPerRoundMax && data.Tombstones.TryTakeTurn(out Tombstone record);
@@ -61,9 +78,6 @@ internal sealed class TombstoneSweeper(
                 }
             }
         }
-
-        context.Backpressure.Review();
-        (_removals ??= new RemovalSweeper(data, context, reader, record => Prune(record))).Sweep();
     }
 
     /// <returns>Whether the record stays in the table.</returns>
@@ -75,7 +89,7 @@ internal sealed class TombstoneSweeper(
             try
             {
                 LoadUnlocked(shard, record);
-                if (data.Unswept.IsStale(record.Entry) || Holds(record))
+                if (data.Unswept.IsStale(record.Entry) || (context.IsReplaying && Tombstones.IsMark(record.Suffix)) || Holds(record))
                 {
                     return true;
                 }
@@ -141,6 +155,12 @@ internal sealed class TombstoneSweeper(
         Cell cell = state.ToCell();
         int before = cell.Dots.Count + cell.Slots.Count + cell.Deadlines.Count;
         context.Prune(cell, entry);
+        if (context.IsReplaying && context.Presence.IsHeld(entry.Partition) && !data.Resets.MayStore(entry.Partition))
+        {
+            // Nothing is stable in a replay, but this node knows of no peer that its own resets could wait for.
+            cell.Prune(static _ => false, Stamp.Latest, origin => origin.Node == context.Origin.Node);
+        }
+
         if (!cell.IsVisible && !HasContent(record) && cell.EffectiveDeadline <= context.ReapedThroughOf(entry))
         {
             cell.KeepMarkers();
