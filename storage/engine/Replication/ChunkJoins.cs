@@ -486,6 +486,7 @@ internal sealed class ChunkJoins(
     /// <summary>Walks the records of both sides in the order of their suffixes.</summary>
     private void FindChanges(ushort partition, in KeyChunk chunk, List<StoredElement> mine, VersionVector theirs)
     {
+        // Only the peer's records are checked against it, and asking may read the store.
         _cleared = chunk.Count == 0 ? Stamp.Zero : context.Clears.NewestOf(partition, chunk.Name);
         KeyChunk.Records records = chunk.Walk();
         bool hasMore = records.MoveNext();
