@@ -2,7 +2,7 @@ using System.IO.Hashing;
 
 namespace Marekvs.Storage.Engine.Causality;
 
-/// <summary>The <see cref="PendingClears"/> of one partition. A long list is indexed by key when it is searched.</summary>
+/// <summary>The <see cref="PendingClears"/> of one partition. A long list is indexed by key.</summary>
 internal sealed class ClearList
 {
     private const int ScannedMax = 16;
@@ -25,7 +25,18 @@ internal sealed class ClearList
     /// <summary>Those in memory, and <see cref="Stored"/> for the others.</summary>
     public IEnumerable<PendingClear> WithStored => Stored is null ? _all : _all.Append(Stored);
 
-    public void Add(PendingClear clear) => _all.Add(clear);
+    /// <summary>Adds a delete. It replaces its key's last one if it includes that, so that a hot key stays quick to filter.</summary>
+    public void Add(PendingClear clear)
+    {
+        if (clear.IsOfWholeKey && FindFrom(LastCandidate(clear.Name), clear.Name) is not None and int at && _all[at].IsOfWholeKey && clear.Includes(_all[at]))
+        {
+            _all[at] = clear;
+        }
+        else
+        {
+            _all.Add(clear);
+        }
+    }
 
     public void RemoveAll(Predicate<PendingClear> match) => _index = _all.RemoveAll(match) > 0 ? null : _index;
 
@@ -33,20 +44,34 @@ internal sealed class ClearList
     public List<PendingClear>? Find(ReadOnlySpan<byte> name)
     {
         List<PendingClear>? found = null;
-        for (int at = _all.Count <= ScannedMax ? _all.Count - 1 : FindLast(name); at != None; at = _index?.Previous[at] ?? at - 1)
+        for (int at = FindFrom(LastCandidate(name), name); at != None; at = FindFrom(CandidateBefore(at), name))
         {
-            if (name.SequenceEqual(_all[at].Name))
-            {
-                (found ??= []).Add(_all[at]);
-            }
+            (found ??= []).Add(_all[at]);
         }
 
         found?.Reverse();
         return found;
     }
 
-    private int FindLast(ReadOnlySpan<byte> name)
+    private int FindFrom(int at, ReadOnlySpan<byte> name)
     {
+        while (at != None && !name.SequenceEqual(_all[at].Name))
+        {
+            at = CandidateBefore(at);
+        }
+
+        return at;
+    }
+
+    private int CandidateBefore(int at) => _index?.Previous[at] ?? at - 1;
+
+    private int LastCandidate(ReadOnlySpan<byte> name)
+    {
+        if (_all.Count <= ScannedMax)
+        {
+            return _all.Count - 1;
+        }
+
         (Dictionary<ulong, int> last, List<int> previous) = _index ??= ([], []);
         for (int at = previous.Count; at < _all.Count; at++)
         {

@@ -46,6 +46,7 @@ internal sealed class EntryApplier(
         waits.NoteLoaded(Preload.LoadedBytes - before);
     }
 
+    /// <summary>Splits an entry that <see cref="IsOverBudget"/>, and logs that.</summary>
     public EntryParts Split(ushort sender, ReadOnlyMemory<byte> entry)
     {
         logger.LogInformation("A write of node {Node} ({Bytes} bytes) needs too much memory, and is applied in parts", sender, entry.Length);

@@ -83,17 +83,19 @@ public sealed class EarlyDeleteTests
     }
 
     [TestMethod]
-    public async Task Replay_ForgetsDeletesAsItGoes()
+    [DataRow(int.MaxValue, 2 * Keys)]
+    [DataRow(50, 51)]
+    public async Task Replay_ForgetsDeletesAsItGoes_AndKeepsOnePerKey(int keys, int limit)
     {
         await using var sites = new Sites(1, Settings with { MemoryMax = 1L << 30 });
         for (int i = 0; i < 10 * Keys; i++)
         {
-            sites.A.Connection.RunTransaction([["HSET", "{t}", "f", "1"], ["DEL", "{t}"]]);
+            sites.A.Connection.RunTransaction([["HSET", $"{{t}}{i % keys}", "f", "1"], ["DEL", $"{{t}}{i % keys}"]]);
         }
 
         await sites.A.CrashAsync();
 
-        Assert.IsLessThan(2 * Keys, sites.A.Keyspace.Context.Clears.In(Partition).Count);
+        Assert.IsLessThan(limit, sites.A.Keyspace.Context.Clears.In(Partition).Count);
     }
 
     private static async Task<Sites> OpenAsync(int nodes = 3)
