@@ -42,7 +42,7 @@ public sealed class StoredFormatTests
     public void CheckpointState_AnotherVersionOrCutShort_Stops()
     {
         Assert.ThrowsExactly<JournalException>(() => CheckpointState.Read([1, 0, 0, 0]));
-        Assert.ThrowsExactly<JournalException>(() => CheckpointState.Read([13, .. new byte[40]]));
+        Assert.ThrowsExactly<JournalException>(() => CheckpointState.Read([14, .. new byte[40]]));
         Assert.ThrowsExactly<JournalException>(() => CheckpointState.Read([4, 0, 0, 0, 9]));
     }
 
