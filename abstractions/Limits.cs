@@ -409,6 +409,10 @@ public static class Limits
     [EditorBrowsable(EditorBrowsableState.Never)]
     public const int NameBytesMax = 512 * 1024 * 1024;
 
+    /// <summary>The longest key name that consecutive journal records share. Replicas hash the name for each record, so for longer ones
+    /// the size of the entry has to bound that work.</summary>
+    public const int RepeatedNameBytesMax = 64 * 1024;
+
     /// <summary>No bound: a client has one call that waits, so the number of clients limits them. Kept for programs
     /// that refer to it.</summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
@@ -426,8 +430,11 @@ public static class Limits
     /// <summary>Arguments at which such a command is sent: others wait while it runs.</summary>
     public const int ImportedArguments = 256;
 
-    /// <summary>Bytes of small keys of an RDB file that are sorted by partition before they are sent.</summary>
+    /// <summary>Bytes of small keys of an RDB file that are sorted by partition in memory.</summary>
     public const int SortedImportBytes = 8_000_000;
+
+    /// <summary>The same on disk. A resumed import repeats up to this much.</summary>
+    public const long SortedImportDiskBytes = 1_000_000_000;
 
     /// <summary>Bytes of a value of an RDB file that has to come in one RESTORE, as a stream does.</summary>
     public const int RestoredBytesMax = 500 * 1024 * 1024;

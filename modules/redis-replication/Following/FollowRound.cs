@@ -153,13 +153,15 @@ internal sealed class FollowRound(
         var loads = new RdbCommands?[files.Length];
         long total = files.Sum(file => file.Length);
         monitor.Enter(LinkPhase.Loading, elapsed => new TransferProgress(
-            loads.Sum(load => load?.Position ?? 0), total, loads.Sum(load => load?.ItemsSent ?? 0), elapsed));
+            loads.Sum(load => load?.Position ?? 0), total, loads.Sum(load => load?.Items ?? 0), elapsed));
         OnEachLink(i =>
         {
             using MasterCalls calls = NewCalls();
-            RdbCommands load = loads[i] = new RdbCommands(files[i], CommandsOf(i, calls).Apply, surveys[i].OwnsSlot, surveys[i].ReadsModule)
+            using RdbCommands load = loads[i] = new RdbCommands(files[i], CommandsOf(i, calls).Apply, surveys[i].OwnsSlot, surveys[i].ReadsModule)
             {
                 SortedBytes = Limits.SortedImportBytes / files.Length,
+                SortSpace = SortSpace.In(server.DataDirectory, files.Length),
+                Sorting = _end.Token.ThrowIfCancellationRequested,
             };
             load.Send();
         });

@@ -95,7 +95,12 @@ internal sealed class InheritedDump(string path, string mark, RdbSurvey survey)
         commands.DeleteEverything();
         try
         {
-            new RdbCommands(file, commands.Apply, readsModule: survey.ReadsModule).Send();
+            using var load = new RdbCommands(file, commands.Apply, readsModule: survey.ReadsModule)
+            {
+                SortSpace = SortSpace.In(server.DataDirectory),
+                Sorting = server.State.StopRequested.ThrowIfCancellationRequested,
+            };
+            load.Send();
         }
         catch (InvalidDataException e)
         {

@@ -15,7 +15,8 @@ internal static class FileCheck
         terminal.Tell(
             $"{source.Name}: RDB version {survey.Version}{(survey.Writer is null ? "" : $" of {survey.Writer}")}, " +
             $"{source.File.Length:N0} bytes, {(survey.HasChecksum ? "checksum OK" : "no checksum")}");
-        new RdbCommands(source.File, static _ => { }).Send();
+        using var commands = new RdbCommands(source.File, static _ => { });
+        commands.Send();
         foreach ((string name, string text) in Contents(survey).Concat(Differences(survey).DefaultIfEmpty(("differs", "nothing"))))
         {
             terminal.Tell($"  {name,-12} {text}");

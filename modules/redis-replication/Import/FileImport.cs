@@ -5,7 +5,7 @@ using Marekvs.Modules.RedisReplication.RdbReading;
 namespace Marekvs.Modules.RedisReplication.Import;
 
 /// <summary>Brings one file into a running node, as a client.</summary>
-internal sealed class FileImport
+internal sealed class FileImport : IDisposable
 {
     private static readonly TimeSpan SaveEvery = TimeSpan.FromSeconds(5);
 
@@ -23,7 +23,11 @@ internal sealed class FileImport
     {
         (_source, _node, _progress, _terminal) = (source, node, progress, terminal);
         _pipeline = new CommandPipeline(node, NoteRefused);
-        _commands = new RdbCommands(source.File, Send, source.Survey.OwnsSlot, source.Survey.ReadsModule);
+        _commands = new RdbCommands(source.File, Send, source.Survey.OwnsSlot, source.Survey.ReadsModule)
+        {
+            SortSpace = SortSpace.In(Path.GetTempPath()),
+            Sorting = ReportProgress,
+        };
         _began = _savedAt = terminal.Time.GetTimestamp();
     }
 
@@ -64,16 +68,22 @@ internal sealed class FileImport
         return _refused + survey.LeftOut.Count == 0;
     }
 
+    public void Dispose() => _commands.Dispose();
+
     private static string Remark(long count, string what) => count == 0 ? "" : $", {count:N0} {what}";
 
     private void Send(CommandArgs args)
     {
-        if (!_pipeline.Add(args))
+        if (_pipeline.Add(args))
         {
-            return;
+            ReportProgress();
         }
+    }
 
-        _terminal.Show(new TransferProgress(_commands.Position, _source.File.Length, _commands.ItemsSent, Elapsed));
+    /// <remarks>Saving also keeps the connection from being closed as idle.</remarks>
+    private void ReportProgress()
+    {
+        _terminal.Show(new TransferProgress(_commands.Position, _source.File.Length, _commands.Items, Elapsed));
         if (_terminal.Time.GetElapsedTime(_savedAt) >= SaveEvery)
         {
             Save();

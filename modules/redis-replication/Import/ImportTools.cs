@@ -52,7 +52,13 @@ internal sealed class ImportTools(IToolCall call, Terminal terminal)
         opening.ReadsModule = AskAboutModules(target);
         RdbSource[] sources = [.. Open(opening)];
         using ServerConnection node = Connect(target, sources.SelectMany(source => source.Survey.KeysByDatabase.Keys).Distinct());
-        bool isWhole = sources.Aggregate(true, (isWhole, source) => new FileImport(source, node, progress, terminal).Run() && isWhole);
+        bool isWhole = true;
+        foreach (RdbSource source in sources)
+        {
+            using var import = new FileImport(source, node, progress, terminal);
+            isWhole &= import.Run();
+        }
+
         progress.Complete();
         return isWhole;
     }

@@ -9,8 +9,11 @@ namespace Marekvs.Modules.RedisReplication.RdbReading;
 /// Tells a file as the commands that make its content. They are those that any client may send, so access rules, other
 /// nodes and replicas need know nothing of files. Those of an item replace what is there, and may be sent again.
 /// </summary>
-internal sealed class RdbCommands
+internal sealed class RdbCommands : IDisposable
 {
+    /// <summary>About how much of the time for a key remains once it is sorted.</summary>
+    private const double SendingShare = 0.85;
+
     private readonly RdbFileReader _file;
     private readonly CommandBuilder _command;
     private readonly ElementCommands _elements;
@@ -30,19 +33,36 @@ internal sealed class RdbCommands
     public RdbCommands(Stream file, CommandReceiver receiver, Predicate<int>? ownsSlot = null, ModuleSupport? readsModule = null)
     {
         _file = new RdbFileReader(file) { OwnsSlot = ownsSlot, ReadsModule = readsModule };
-        _sorted = new SortedCommands(receiver);
+        _sorted = new SortedCommands(receiver, () => SortSpace.CreateFile());
         (_command, _whole) = (new CommandBuilder(receiver), new CommandBuilder(_sorted.Add));
         _elements = new ElementCommands(_file, _command);
     }
 
-    /// <summary>How much is gathered and sorted; less where several files are read at once.</summary>
+    /// <summary>How much is sorted in memory; less where several files are read at once.</summary>
     public int SortedBytes { get; init; } = Limits.SortedImportBytes;
+
+    /// <summary>Where more than that is sorted.</summary>
+    public SortSpace SortSpace { get; init; } = SortSpace.None;
+
+    /// <summary>Called now and then while keys go there, since the receiver gets nothing for seconds.</summary>
+    public Action? Sorting { get; init; }
 
     /// <summary>How many items from the first on the receiver has taken whole.</summary>
     public long ItemsSent => _sorted.IsEmpty ? _items : _firstWaiting.Item;
 
-    /// <summary>How far the file is read.</summary>
-    public long Position => _file.Input.Position;
+    /// <summary>About how many items it has taken in any order. Other threads may read this.</summary>
+    public long Items => Math.Max(0, _items - _sorted.Count);
+
+    /// <summary>The progress, in bytes of the file.</summary>
+    public long Position
+    {
+        get
+        {
+            (long read, (long item, long position)) = (_file.Input.Position, _firstWaiting);
+            double waiting = Math.Min(1, (double)_sorted.Count / Math.Max(1, _items - item));
+            return read - (long)(Math.Min(read - position, _sorted.Bytes) * waiting * SendingShare);
+        }
+    }
 
     /// <summary>Sends the items.</summary>
     /// <param name="skipped">How many of the first ones are there already.</param>
@@ -66,6 +86,8 @@ internal sealed class RdbCommands
             throw _file.Damaged($"{e.Message}, in the key \"{RdbFileReader.Shown(_file.Name)}\"");
         }
     }
+
+    public void Dispose() => _sorted.Dispose();
 
     private void SendItem()
     {
@@ -102,10 +124,16 @@ internal sealed class RdbCommands
         }
 
         // Between large keys a few small ones must not wait for long: an import would be resumed at them.
-        if (_sorted.Bytes >= SortedBytes || _file.ValueEnd - _firstWaiting.Position > 2 * SortedBytes)
+        if (_file.ValueEnd - _firstWaiting.Position > 2 * Math.Max(SortedBytes, _sorted.Bytes) || (_sorted.BytesInMemory >= SortedBytes && !TrySpill()))
         {
             _sorted.Send();
         }
+    }
+
+    private bool TrySpill()
+    {
+        Sorting?.Invoke();
+        return _sorted.Bytes + SortedBytes <= SortSpace.Bytes && _sorted.TrySpill();
     }
 
     private void SendInParts()

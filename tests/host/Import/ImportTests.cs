@@ -189,8 +189,10 @@ public sealed class ImportTests : IDisposable
         SortedSet<int> missing = [.. Enumerable.Range(0, Keys)];
         HashSet<long> marks = [];
         RdbCommands commands = null!;
-        commands = new RdbCommands(file, Take) { SortedBytes = 6000 };
-        commands.Send();
+        using (commands = new RdbCommands(file, Take) { SortedBytes = 6000 })
+        {
+            commands.Send();
+        }
 
         Assert.IsEmpty(missing);
         Assert.AreEqual(Keys, commands.ItemsSent);
@@ -237,7 +239,8 @@ public sealed class ImportTests : IDisposable
             try
             {
                 _ = new RdbSurvey(file, now: 0, CancellationToken.None);
-                new RdbCommands(file, _ => { }).Send();
+                using var commands = new RdbCommands(file, _ => { });
+                commands.Send();
                 return true;
             }
             catch (InvalidDataException)
