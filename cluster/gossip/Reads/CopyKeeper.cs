@@ -12,9 +12,9 @@ internal sealed class CopyKeeper(
     private readonly Queue<IdleCopy> _idle = new();
     private readonly Queue<(IdleCopy Copy, KeptKey Kept)> _coming = new();
 
-    private bool IsFull => table.Count > options.CopiesMax;
+    private bool IsFull => table.Weight > options.CopiesMax;
 
-    private bool IsOverCapacity => table.Count > options.TrackedCopiesMax;
+    private bool IsOverCapacity => table.Weight > options.TrackedCopiesMax;
 
     private long IdleMilliseconds =>
         IsOverCapacity ? options.EvictAfterMilliseconds : IsFull ? options.DropBlindAfterMilliseconds : options.DropAfterMilliseconds;

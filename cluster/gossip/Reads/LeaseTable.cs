@@ -29,8 +29,11 @@ internal sealed class LeaseTable(ReadOptions options, long seed, LockTable locks
     /// <summary>Keys there are, or may be, copies of.</summary>
     public int Count => _keys.Count;
 
+    /// <summary>The same, but a key with a long name counts as several.</summary>
+    public long Weight { get; private set; }
+
     /// <summary>Whether a key that no call needs may be added. Otherwise <see cref="StrayCopies"/> finds it later.</summary>
-    public bool HasRoom => Count < options.TrackedCopiesMax;
+    public bool HasRoom => Weight < options.TrackedCopiesMax;
 
     public long KeptMilliseconds => options.DropAfterMilliseconds;
 
@@ -144,6 +147,7 @@ internal sealed class LeaseTable(ReadOptions options, long seed, LockTable locks
             BlindWrites?.Restore(lease);
             _keys.Add(lease);
             _counts[key.Partition]++;
+            Weight += WeightOf(key);
         }
 
         return lease;
@@ -154,6 +158,7 @@ internal sealed class LeaseTable(ReadOptions options, long seed, LockTable locks
         if (_keys.Remove(lease))
         {
             _counts[lease.Key.Partition]--;
+            Weight -= WeightOf(lease.Key);
         }
     }
 
@@ -171,6 +176,8 @@ internal sealed class LeaseTable(ReadOptions options, long seed, LockTable locks
     /// <summary>When a lease ends: as it was given, or with that on the whole partition, if it lasted until that began.
     /// </summary>
     public long EndOf(ushort partition, Grant grant) => Math.Max(grant.Until, ExtensionOf(partition, grant)?.Until ?? 0);
+
+    private static int WeightOf(KeyName key) => 1 + (key.Name.Length / ReadOptions.LeaseBytes);
 
     private Grant? ExtensionOf(ushort partition, Grant grant) =>
         WholeOf(partition) is { } whole && whole.Source == grant.Source && whole.Epoch == grant.Epoch && grant.Until >= whole.Since

@@ -6,7 +6,7 @@ namespace Marekvs.Cluster.Gossip.Reads;
 internal sealed record ReadOptions
 {
     /// <summary>About what a lease with a short name takes, with its index entries.</summary>
-    private const int LeaseBytes = 256;
+    public const int LeaseBytes = 256;
 
     /// <summary>Sizes the buffers whose limits are not given.</summary>
     public PeerBudget Budget { get; init; } = PeerBudget.Unlimited;

@@ -14,6 +14,11 @@ internal sealed class Surveyor(
     IReplica replica, ReadOptions options, LeaseTable table, PartitionKeeper partitions, RegionPeers peers,
     Action<ushort, SurveyMessage> ask)
 {
+    private const int ListedKeyBytes = 48;
+
+    /// <summary>A step of a scan ends early when one holder has listed this much.</summary>
+    private const int ShareBytesMax = 4 * 1024 * 1024;
+
     private readonly SortedDictionary<ushort, byte> _peers = [];
     private readonly List<Share> _shares = [];
     private uint _lastId;
@@ -72,7 +77,7 @@ internal sealed class Surveyor(
             IReadOnlyList<(ushort Node, long Position)> writes = wanted.Query.Partitions.Count == 0
                 ? []
                 : [(Self, replica.Copies.End), .. table.Forwarded.All.Where(write => peers.View?.IsInOtherRegion(write.Node) != true)];
-            var survey = new Survey(writes, wanted.Done);
+            var survey = new Survey(writes, wanted.Done) { ListsAll = wanted.Query.Limit == long.MaxValue };
             _shares.Add(new Share(survey, wanted.Query) { ProgressAt = now });
         }
 
@@ -185,7 +190,8 @@ internal sealed class Surveyor(
         survey.Count += listing.Count;
         survey.Keys.AddRange(listing.Keys);
         survey.Answers.AddRange(listing.Answers ?? []);
-        if (listing.Next < KeyQuery.End && listing.Count < query.Limit / 2)
+        share.Bytes += listing.Keys.Sum(static key => (long)ListedKeyBytes + key.Name.Length);
+        if (listing.Next < KeyQuery.End && listing.Count < query.Limit / 2 && (survey.ListsAll || share.Bytes < ShareBytesMax))
         {
             share.Query = query with { From = listing.Next, Limit = query.Limit - listing.Count };
             Give(share, share.Holder!.Value, now);
@@ -208,6 +214,9 @@ internal sealed class Surveyor(
         public IReadOnlyList<(ushort Node, long Position)> Writes => writes;
 
         public Action<KeyListing?> Done => done;
+
+        /// <summary>Whether the reply will have all these keys, as that of KEYS does. SCAN may yet filter them by type.</summary>
+        public bool ListsAll { get; init; }
 
         /// <summary>Holders that have refused or were silent: they get what nobody else has.</summary>
         public HashSet<ushort> Doubted { get; } = [];
@@ -233,6 +242,9 @@ internal sealed class Surveyor(
         public ushort? Holder { get; set; }
 
         public uint Id { get; set; }
+
+        /// <summary>The memory of the keys that it has listed.</summary>
+        public long Bytes { get; set; }
 
         public long GivenAt { get; set; }
 

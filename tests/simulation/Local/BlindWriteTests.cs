@@ -224,6 +224,21 @@ public sealed class BlindWriteTests
     }
 
     [TestMethod]
+    public void NewKeys_WithLongNames_FillTheLeaseTableSooner()
+    {
+        using var mode = new LocalMode(reads: new ReadOptions { CopiesMax = 100 });
+        string name = "{$k}" + new string('x', 9 * ReadOptions.LeaseBytes);
+        for (int i = 0; i < 80; i++)
+        {
+            mode.Run(mode.Writer, $"HSET {name}{i} a 1 b 2");
+        }
+
+        mode.Cluster.Run(200);
+        Assert.AreEqual(20, mode.Writer.Reads!.Table.Count);
+        mode.Expect($"HLEN {name}79", ":2");
+    }
+
+    [TestMethod]
     [DataRow("SET $k 10", "10")]
     [DataRow("DEL $k", "")]
     public void Read_OfAWriteThatTheFullLeaseTableDoesNotTrack_SeesIt(string write, string expected)
