@@ -1,4 +1,5 @@
 using System.Globalization;
+using Marekvs.Abstractions;
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Hosting;
 using Marekvs.Abstractions.Resp;
@@ -71,11 +72,12 @@ internal sealed class IndexCommands(IndexCatalog catalog, IndexAccess access, Co
     /// <summary>The index goes last, so a drop that was interrupted can be repeated.</summary>
     public async Task DropWithDocumentsAsync(IndexDefinition index, CancellationToken cancellation)
     {
-        string count = Math.Min(KeysPerRound, catalog.Current.Settings.SearchResultsMax).ToString(CultureInfo.InvariantCulture);
-        for (long deleted = 1; deleted > 0;)
+        for (long deleted = 1, keys = KeysPerDelete; deleted > 0;)
         {
             deleted = 0;
+            string count = Math.Min(keys, catalog.Current.Settings.SearchResultsMax).ToString(CultureInfo.InvariantCulture);
             List<Row> rows = await coordinator.ListAsync(RequestKind.Search, index, [index.Name, "*", "NOCONTENT", "LIMIT", "0", count, "TIMEOUT", "0"], cancellation);
+            keys = Math.Clamp((long)Limits.ScanBatchBytes * rows.Count / (1 + rows.Sum(static row => (long)row.Key.Length)), 1, KeysPerRound);
             foreach (Row[] some in rows.Chunk(KeysPerDelete))
             {
                 RespValue reply = await commands.RunAsync(database: 0, ["DEL".ToBytes(), .. some.Select(static row => row.Key.ToBytes())]);
