@@ -139,7 +139,7 @@ internal sealed class BulkLoader(
                 return true;
             }
 
-            if (data.Partitions.Keys[partition] == 0 || !shard.MayHaveCold(hash))
+            if (!shard.MayHaveCold(hash, name))
             {
                 return false;
             }

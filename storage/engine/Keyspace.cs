@@ -841,7 +841,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         ulong hash = _data.HashOf(stored);
         return shard.Find(hash, stored) is { } entry
             ? entry.HasContent && !_context.Times.Read().IsPast(entry.Deadline)
-            : shard.MayHaveCold(hash);
+            : shard.MayHaveCold(hash, stored);
     }
 
     /// <summary>The <see cref="StoredName"/> of a key.</summary>

@@ -36,6 +36,7 @@ internal sealed class RangeSweeper(KeyspaceData data, SweepSlices slices, Keyspa
     private readonly ManualResetEventSlim _stopped = new(initialState: false, spinCount: 0);
     private readonly List<(KeyEntry Entry, byte[] Suffix)> _emptied = [];
     private readonly SweepCollection _collection = new();
+    private long _emptiedNameBytes;
     private Task? _thread;
     private bool _hasBegun;
 
@@ -161,13 +162,19 @@ internal sealed class RangeSweeper(KeyspaceData data, SweepSlices slices, Keyspa
             }
 
             if (sweep.NeedsCheckpoint || data.Memory.FillsBatch(data.ShardOf(sweep.Partition), sweep.Partition) ||
-                _emptied.Count >= Math.Clamp(data.Memory.BytesMax / BudgetPerEmptied, 1, EmptiedMax))
+                _emptied.Count >= Math.Clamp(data.Memory.BytesMax / BudgetPerEmptied, 1, EmptiedMax) || _emptiedNameBytes >= data.Memory.WorkingBytes / 2)
             {
                 Store();
                 sweep.NeedsCheckpoint = false;
             }
 
+            int before = _emptied.Count;
             slices.Run(sweep, _emptied);
+            for (int i = before; i < _emptied.Count; i++)
+            {
+                _emptiedNameBytes += _emptied[i].Suffix.Length;
+            }
+
             Pause();
             if (sweep.Tombstone.IsSwept)
             {
@@ -184,6 +191,7 @@ internal sealed class RangeSweeper(KeyspaceData data, SweepSlices slices, Keyspa
 
                 _emptied.Clear();
                 _emptied.TrimExcess();
+                _emptiedNameBytes = 0;
             }
         }
     }
@@ -230,6 +238,7 @@ internal sealed class RangeSweeper(KeyspaceData data, SweepSlices slices, Keyspa
         }
 
         _emptied.Clear();
+        _emptiedNameBytes = 0;
     }
 
     private void Pause()

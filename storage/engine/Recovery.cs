@@ -200,7 +200,9 @@ internal sealed class Recovery(
     private KeyEntry Find(Shard shard, in JournalEntry.RecordEnumerator record)
     {
         ulong hash = data.HashOf(record.Partition, record.Name);
-        if (!shard.MayHaveCold(hash) || shard.Find(hash, record.Name) is not null)
+
+        // A slice without cold keys can still have uncounted heads, left by an interrupted checkpoint.
+        if (!shard.HasColdKeys || !shard.StoredFilter.MayContain(hash) || shard.Find(hash, record.Name) is not null)
         {
             return data.Resident.GetOrAdd(record.Partition, record.Name);
         }

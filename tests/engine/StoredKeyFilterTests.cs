@@ -84,6 +84,22 @@ public sealed class StoredKeyFilterTests
         Assert.AreEqual("$1\r\nv\r\n", runner.Run("GET new"));
     }
 
+    [TestMethod]
+    public async Task NewKeys_InASliceWithoutColdKeys_NeedNeitherFilterNorStore()
+    {
+        var store = new SortedStore();
+        await using var runner = new KeyspaceRunner(new RunnerSettings(Shards: 1), store, new StringsModule());
+        runner.Run("SET {a}old v");
+        await runner.Keyspace.ReloadAsync();
+        runner.Keyspace.Data.Shards[0].StoredFilter.IsComplete = false;
+        long lookups = store.Lookups;
+
+        runner.Run("SET {b}new v");
+        Assert.AreEqual(lookups, store.Lookups);
+        Assert.AreEqual("$1\r\nv\r\n", runner.Run("SET {a}old w GET"));
+        Assert.IsGreaterThan(lookups, store.Lookups);
+    }
+
     private static bool IsAtMost(Shard shard, long bytes)
     {
         lock (shard.Lock)

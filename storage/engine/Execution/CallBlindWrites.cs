@@ -71,6 +71,7 @@ internal sealed class CallBlindWrites(
         if (_keys.Count == 0)
         {
             (_before, _body) = (new Stamp(deltas.Dot.Stamp.Value - 1), (effects.Body.Length, effects.Records));
+            effects.EndKey();
         }
         else if (_replacesKeys && _completed == _keys.Count - 1 && Find(_keys[^1]) is { IsTouched: true } previous)
         {

@@ -308,14 +308,14 @@ internal sealed class CallDeltas(CausalContext context, CallEffects effects)
 
     /// <summary>Writes a <see cref="HeadMove"/>.</summary>
     public void Move(KeyEntry source, KeyEntry destination) =>
-        EndRecord(JournalEntry.BeginRecord(effects.Body, source.Partition, source.Name, JournalEntry.MoveTag, destination.Name));
+        EndRecord(effects.BeginRecord(source.Partition, source.Name, JournalEntry.MoveTag, destination.Name));
 
     /// <summary>Writes a <see cref="ValueMove"/>.</summary>
     /// <returns>The new dot of the value.</returns>
     public Dot MoveValue(KeyEntry source, KeyEntry destination)
     {
         Renew();
-        int token = JournalEntry.BeginRecord(effects.Body, source.Partition, source.Name, JournalEntry.ValueMoveTag, destination.Name);
+        int token = effects.BeginRecord(source.Partition, source.Name, JournalEntry.ValueMoveTag, destination.Name);
         CellCodec.WriteSimple(effects.Body, Dot, Cell.NoDeadline, payload: default);
         EndRecord(token);
         _hasRemoved = true;
@@ -355,8 +355,7 @@ internal sealed class CallDeltas(CausalContext context, CallEffects effects)
     {
         ClearVector clear = context.AppliedEverywhere(Dot);
         clear.Space = space;
-        int token = JournalEntry.BeginRecord(
-            effects.Body, JournalEntry.EveryPartition, default, JournalEntry.ClearTag, default);
+        int token = effects.BeginRecord(JournalEntry.EveryPartition, [], JournalEntry.ClearTag, default);
         clear.Write(effects.Body);
         EndRecord(token);
         _hasRemoved = true;
@@ -392,6 +391,12 @@ internal sealed class CallDeltas(CausalContext context, CallEffects effects)
     private RecordState Join(
         KeyEntry entry, RecordKind kind, ReadOnlySpan<byte> element, in RecordState old, Cell delta)
     {
+        if (old.HasCounter)
+        {
+            // A reset may become a row with the key's name, after the commit. The size of the entry is all that limits those.
+            effects.EndKey();
+        }
+
         int token = BeginRecord(entry, kind.Tag, element);
         Shipped(old, delta).Write(effects.Body);
         EndRecord(token);
@@ -459,7 +464,7 @@ internal sealed class CallDeltas(CausalContext context, CallEffects effects)
     {
         effects.Refusal ??= effects.RefusalOf(tag) ??
             (StoredName.IsMarked(entry.Name) ? effects.RefusalOf(KindsInUse.NumberedTag) : null);
-        return JournalEntry.BeginRecord(effects.Body, entry.Partition, entry.Name, tag, element);
+        return effects.BeginRecord(entry.Partition, entry.Name, tag, element);
     }
 
     [MethodImpl(MethodImplOptions.NoInlining)]

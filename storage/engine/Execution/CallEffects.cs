@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
+using Marekvs.Storage.Engine.Journal;
 using Marekvs.Storage.Engine.Resident;
 
 namespace Marekvs.Storage.Engine.Execution;
@@ -46,6 +47,9 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
 
     // The length of the body at which the heap is checked next.
     private long _checkAt = HeapRoom.AskFrom;
+
+    // The key of the last record, if the next one may omit it.
+    private byte[]? _sharedName;
 
     /// <summary>The records of the entry to be.</summary>
     public RecordWriter Body { get; } = new();
@@ -99,6 +103,22 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
 
     /// <summary>Why a record of some kind must not be written yet, as an error; null when it may be.</summary>
     public byte[]? RefusalOf(byte tag) => data.Kinds.RefusalOf(tag);
+
+    /// <summary>Begins a record in <see cref="Body"/>; see <see cref="JournalEntry.BeginRecord"/>.</summary>
+    public int BeginRecord(ushort partition, byte[] name, byte tag, ReadOnlySpan<byte> element)
+    {
+        bool repeatsKey = ReferenceEquals(name, _sharedName);
+        EndKey();
+        if (data.LargeKeys.SharesName(name.Length, data.Kinds))
+        {
+            _sharedName = name;
+        }
+
+        return JournalEntry.BeginRecord(Body, partition, name, tag, element, repeatsKey);
+    }
+
+    /// <summary>Makes the next record name its key, so that the body can be read from there.</summary>
+    public void EndKey() => _sharedName = null;
 
     /// <summary>Replaces the single record of a key; the new payload is copied.</summary>
     [MethodImpl(MethodImplOptions.NoInlining)]
@@ -424,6 +444,7 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
     public void Withhold()
     {
         Body.Clear();
+        EndKey();
         Records = 0;
     }
 
@@ -522,6 +543,7 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
         _undo.Truncate(savepoint.Steps);
         Touched.RemoveRange(savepoint.Touched, Touched.Count - savepoint.Touched);
         Body.Truncate(savepoint.Body);
+        EndKey();
         Records = savepoint.Records;
     }
 
@@ -605,6 +627,7 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
         Tombstones.Clear();
         Touched.Clear();
         Body.Clear();
+        EndKey();
         Records = 0;
         Refusal = null;
     }

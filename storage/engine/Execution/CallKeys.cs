@@ -77,7 +77,7 @@ internal sealed class CallKeys(
 
         if (entry is null)
         {
-            if (shard.MayHaveCold(hash))
+            if (shard.MayHaveCold(hash, key.Name))
             {
                 call.Needs.Add(new ColdKey(hash, partition, key.Name.ToArray()));
             }

@@ -767,7 +767,7 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
     public override bool IsCostlyToDiscard(Key key) => Find(key) is { } entry && !HasExpired(entry) && _elements.ExceedsWorkingBytes(entry);
 
     /// <summary>The memory that it takes to reset the counters of a key by name; 0 if a delete need not do that.</summary>
-    public long ResetBytesOf(KeyEntry entry) => !IsAlone && entry.Elements is { HasCounters: true } ? LargeKeyLimits.CostOf(entry.Elements) : 0;
+    public long ResetBytesOf(KeyEntry entry) => !IsAlone && entry.Elements is { HasCounters: true } ? LargeKeyLimits.ResetCostOf(entry) : 0;
 
     /// <summary>Whether a key, or each of its elements, is past its deadline.</summary>
     public bool HasExpired(KeyEntry entry) => _moment.IsPast(entry.Deadline) || entry.IsHollow;

@@ -53,7 +53,7 @@ internal static class ExpiredCounters
                 }
 
                 batch.Add(new StoredElement(walk.Suffix, walk.State));
-                bytes += LargeKeyLimits.RecordCost + walk.Suffix.Length + walk.State.Cost;
+                bytes += LargeKeyLimits.RecordCost + LargeKeyLimits.ResetNameCost(entry.Name) + walk.Suffix.Length + walk.State.Cost;
             }
         }
 

@@ -29,6 +29,9 @@ internal sealed class KeyspaceWalk(KeyspaceData data, Presence presence, KeyRead
     private readonly List<(ulong Hash, uint Block)> _blocks = [];
     private readonly Dictionary<ushort, int> _uncounted = [];
 
+    /// <summary>The bytes of names that a batch takes from the store, and again from unpacked keys.</summary>
+    private long BatchBytes => Math.Min(Limits.ScanBatchBytes, data.Memory.WorkingBytes);
+
     /// <summary>Visits about <paramref name="count"/> keys, or names the page to wait for. A large count is served in
     /// batches, so memory does not grow with the keys passed: only the first page is waited for, and the others are read on
     /// this thread and not kept.</summary>
@@ -132,7 +135,7 @@ internal sealed class KeyspaceWalk(KeyspaceData data, Presence presence, KeyRead
         KeyPage? page = null;
         if (data.HasColdKeys && cursor < End)
         {
-            var request = new KeyPageRequest(space, cursor, wanted + SpareRows, NameBytes: Limits.ScanBatchBytes);
+            var request = new KeyPageRequest(space, cursor, wanted + SpareRows, NameBytes: BatchBytes);
             page = pages.Find(request, data.StoreVersion) ?? (readsInline ? reader.ReadPage(request) : null);
             if (page is null)
             {
@@ -157,7 +160,7 @@ internal sealed class KeyspaceWalk(KeyspaceData data, Presence presence, KeyRead
     /// <returns>The hash before which all resident keys were seen.</returns>
     private ulong GatherResident(int space, ulong from, ulong end, int wanted, Moment now)
     {
-        for (int dead = 0; from < end && _found.Count <= wanted && dead < Limits.ScanBatchKeys;)
+        for (long dead = 0, bytes = 0; from < end && _found.Count <= wanted && dead < Limits.ScanBatchKeys && bytes < BatchBytes;)
         {
             ushort partition = KeyHash.PartitionOf(from);
             ulong to = Math.Min(end, KeyHash.FirstOf(partition + 1));
@@ -166,6 +169,7 @@ internal sealed class KeyspaceWalk(KeyspaceData data, Presence presence, KeyRead
                 Shard shard = data.ShardOf(partition);
                 to = Collect(shard, space, from, to);
                 dead += AddLive(shard, now);
+                bytes += _entries.Sum(static entry => (long)entry.Name.Length);
             }
 
             from = to;

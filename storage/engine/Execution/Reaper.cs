@@ -161,7 +161,7 @@ internal sealed class Reaper(
             {
                 if (shard.Find(key.Hash, key.Name) is { } entry)
                 {
-                    if (deadline != entry.StoredAttention && deadline != entry.Attention && data.StoredDeadlines.AddOrphan(key, deadline))
+                    if (deadline != entry.StoredAttention && deadline != entry.Attention && data.StoredDeadlines.AddOrphan(key, deadline, data.Memory.WorkingBytes))
                     {
                         data.Checkpoints.Ask();
                     }
@@ -176,7 +176,7 @@ internal sealed class Reaper(
             kept.Release();
         }
 
-        return due.Count == BatchMax;
+        return due.Count > 0;
     }
 
     /// <summary>Removes what is due of a key, or notes it for the end of the round.</summary>

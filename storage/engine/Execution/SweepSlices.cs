@@ -51,7 +51,7 @@ internal sealed class SweepSlices(KeyspaceData data, ColdReader reader, ChangeCo
         {
             call.Begin(Moment.At(-1), dot: default, readOnly: true, _ticket);
             KeyEntry? entry = shard.Find(hash, sweep.Name);
-            if (entry is null ? shard.MayHaveCold(hash) : data.Unswept.IsStale(entry))
+            if (entry is null ? shard.MayHaveCold(hash, sweep.Name) : data.Unswept.IsStale(entry))
             {
                 call.Needs.Add(new ColdKey(hash, sweep.Partition, sweep.Name));
             }

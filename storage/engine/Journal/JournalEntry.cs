@@ -21,6 +21,7 @@ namespace Marekvs.Storage.Engine.Journal;
 /// partition 0xFFFF stands for all of them; tag 0x01 is a clear vector over a whole key, or over everything, then with
 /// those of partitions (see ClearVector), when the partition is 0xFFFF; every other tag but those below is a record kind's or the register's, and its delta is a Cell.
 /// </code>
+/// With bit 0x4000 in its partition, a record has neither klen nor key: it is of the same key as the one before it.
 /// A clear vector without entries, under an element of 8 bytes, deletes nothing. It comes first in its entry and says
 /// what time it was for the writer, in unix milliseconds, where stamps were ahead of that: deadlines that lie between
 /// had not passed.
@@ -47,6 +48,8 @@ internal static class JournalEntry
 
     /// <summary>The same for the key's value. The delta is a cell with the value's new dot and no payload.</summary>
     public const byte ValueMoveTag = 16;
+
+    private const ushort RepeatedKeyFlag = 0x4000;
 
     public static long Padded(long length) => (length + 7) & ~7L;
 
@@ -75,13 +78,18 @@ internal static class JournalEntry
     public static Origin OriginOf(ReadOnlySpan<byte> entry) => new(BinaryPrimitives.ReadUInt32LittleEndian(entry[32..]));
 
     /// <summary>Begins a record; the delta is written next and closed with <see cref="EndRecord"/>.</summary>
+    /// <remarks>With <c>repeatsKey</c> the name is omitted: see <see cref="RecordEnumerator.RepeatsKey"/>.</remarks>
     /// <returns>A token for <see cref="EndRecord"/>.</returns>
     public static int BeginRecord(
-        RecordWriter body, ushort partition, ReadOnlySpan<byte> name, byte tag, ReadOnlySpan<byte> element)
+        RecordWriter body, ushort partition, ReadOnlySpan<byte> name, byte tag, ReadOnlySpan<byte> element, bool repeatsKey = false)
     {
-        body.WriteUInt16(partition);
-        body.WriteLength(name.Length);
-        body.WriteBytes(name);
+        body.WriteUInt16(repeatsKey ? (ushort)(partition | RepeatedKeyFlag) : partition);
+        if (!repeatsKey)
+        {
+            body.WriteLength(name.Length);
+            body.WriteBytes(name);
+        }
+
         body.WriteByte(tag);
         body.WriteLength(element.Length);
         body.WriteBytes(element);
@@ -137,6 +145,9 @@ internal static class JournalEntry
 
         public ReadOnlySpan<byte> Name { get; private set; }
 
+        /// <summary>Whether the record omits its key, so that <see cref="Whole"/> is only valid behind another record of that key.</summary>
+        public bool RepeatsKey { get; private set; }
+
         public byte Tag { get; private set; }
 
         public ReadOnlySpan<byte> Element { get; private set; }
@@ -145,6 +156,9 @@ internal static class JournalEntry
 
         /// <summary>All bytes of the record.</summary>
         public ReadOnlySpan<byte> Whole { get; private set; }
+
+        /// <summary>Reads the rest of a body. Its first record may repeat the key of this one.</summary>
+        public readonly RecordEnumerator ContinueAt(ReadOnlySpan<byte> rest, uint records) => new(rest, records) { Partition = Partition, Name = Name };
 
         /// <exception cref="RecordFormatException">The body does not decode.</exception>
         public bool MoveNext()
@@ -156,13 +170,18 @@ internal static class JournalEntry
 
             _left--;
             int begin = _reader.Position;
-            Partition = _reader.ReadUInt16();
-            if (Partition >= Limits.Partitions && Partition != EveryPartition)
+            ushort partition = _reader.ReadUInt16();
+            RepeatsKey = partition is >= Limits.Partitions and not EveryPartition;
+            if (!RepeatsKey)
+            {
+                Partition = partition;
+                Name = _reader.ReadBytes(_reader.ReadLength());
+            }
+            else if (partition != (Partition | RepeatedKeyFlag) || Name.Length is 0 or > Limits.RepeatedNameBytesMax)
             {
                 throw new RecordFormatException("partition out of range");
             }
 
-            Name = _reader.ReadBytes(_reader.ReadLength());
             Tag = _reader.ReadByte();
             Element = _reader.ReadBytes(_reader.ReadLength());
             Delta = _reader.ReadBytes(_reader.ReadLength());

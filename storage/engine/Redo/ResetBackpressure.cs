@@ -34,7 +34,7 @@ internal sealed class ResetBackpressure(KeyspaceData data, Presence presence)
         _idleChecks = _isPaused && tombstones >= _last && presence.IsSeen(entry) ? _idleChecks + 1 : 0;
         _lasting = _idleChecks == IdleChecksMax ? tombstones : Math.Min(_lasting, tombstones);
         _last = tombstones;
-        long limit = Math.Max(TombstonesMin, Limits.WorkingBytes(data.Memory.BytesMax) / (StoredResets.TombstoneBytes + elements.AverageBytes));
+        long limit = Math.Max(TombstonesMin, Limits.WorkingBytes(data.Memory.BytesMax) / (Tombstone.Bytes + elements.AverageBytes));
         return _isPaused = tombstones - _lasting > (_isPaused ? limit / ResumePart : limit);
     }
 }

@@ -49,8 +49,8 @@ internal abstract class SlicedReads(SliceServices services, SliceRunner slices, 
     {
         ReadOnlySpan<byte> name = StoredName.ForClients(stored);
         var handle = new SlicedKey(stored, slices.Ticket.Reservation!.Includes(name));
-        slices.Read(handle.Name, (_, live) => (handle.Type, handle.Deadline, handle.IsLarge, handle.AverageBytes) =
-            (live.Type, live.Deadline, live.IsLarge, (int)(EngineCall.Find(live)?.Elements?.AverageBytes ?? 0)));
+        slices.Read(handle.Name, (call, live) => (handle.Type, handle.Deadline, handle.IsLarge, handle.AverageBytes) =
+            (live.Type, live.Deadline, live.IsLarge, AverageBytesOf(call, EngineCall.Find(live))));
         return new Key(this, name, handle);
     }
 
@@ -165,6 +165,11 @@ internal abstract class SlicedReads(SliceServices services, SliceRunner slices, 
             throw new KeyVanishedException();
         }
     }
+
+    /// <summary>The memory for replacing or removing an element, which may reset a counter.</summary>
+    private static int AverageBytesOf(EngineCall call, KeyEntry? entry) => entry?.Elements is { } elements
+        ? (int)elements.AverageBytes + (call.ResetBytesOf(entry) > 0 ? LargeKeyLimits.ResetNameCost(entry.Name) : 0)
+        : 0;
 
     /// <summary>A key as it was when the handler opened it.</summary>
     protected sealed class SlicedKey(byte[] name, bool isReserved) : KeyHandle

@@ -588,8 +588,9 @@ internal sealed class ChunkJoins(
         JournalEntry.EndRecord(_body, token);
     }
 
-    private int BeginRecord(ushort partition, ReadOnlySpan<byte> name, ReadOnlySpan<byte> suffix) =>
-        JournalEntry.BeginRecord(_body, partition, name, suffix[0], RecordCheck.NameIn(data.Types, suffix));
+    /// <remarks>All records of an entry are of one key.</remarks>
+    private int BeginRecord(ushort partition, ReadOnlySpan<byte> name, ReadOnlySpan<byte> suffix) => JournalEntry.BeginRecord(
+        _body, partition, name, suffix[0], RecordCheck.NameIn(data.Types, suffix), _body.Length > 0 && data.LargeKeys.SharesName(name.Length, data.Kinds));
 
     private bool IsMine(ushort partition, Dot dot) => HasContext && context.IsApplied(partition, dot);
 

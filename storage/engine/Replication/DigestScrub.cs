@@ -45,7 +45,7 @@ internal sealed class DigestScrub(
 
     private readonly RecordDigests _digests = new(data.Types);
     private readonly KeyRange _ranges = new(data, reader);
-    private readonly List<ColdKey> _withDependents = [];
+    private FewKeys _withDependents = new();
     private IEnumerator<int>? _round;
     private ushort _partition;
     private long _credit;
@@ -141,9 +141,7 @@ internal sealed class DigestScrub(
     /// <summary>The keys that the check has noted, or all keys if those were too many to keep. It is lazy, and so follows the check.</summary>
     private IEnumerable<ColdKey> FindGarbageCandidates(ushort partition)
     {
-        IEnumerable<ColdKey> keys = _withDependents.Count <= AtOnceMax
-            ? _withDependents
-            : reader.Keys.Pass(partition).Select(key => new ColdKey(data.HashOf(key.Name), partition, key.Name));
+        IEnumerable<ColdKey> keys = _withDependents.All ?? reader.Keys.Pass(partition).Select(key => new ColdKey(data.HashOf(key.Name), partition, key.Name));
         foreach (ColdKey key in keys)
         {
             yield return key;
@@ -165,16 +163,12 @@ internal sealed class DigestScrub(
 
             long epoch = Volatile.Read(ref shard.StoreVersion);
             sums.Clear();
-            _withDependents.Clear();
-            List<ColdKey> keys = [];
+            _withDependents = new FewKeys();
+            var keys = new FewKeys();
             foreach (PassedKey passed in reader.Keys.Pass(partition))
             {
                 var key = new ColdKey(data.HashOf(passed.Name), partition, passed.Name);
-                if (keys.Count <= AtOnceMax)
-                {
-                    keys.Add(key);
-                }
-
+                keys.Add(key);
                 yield return 1;
                 if (passed.Form == PassedRows.Value)
                 {
@@ -189,7 +183,7 @@ internal sealed class DigestScrub(
                 }
             }
 
-            if (Conclude(partition, version, epoch, keys, sums))
+            if (Conclude(partition, version, epoch, keys.All, sums))
             {
                 yield break;
             }
@@ -247,7 +241,7 @@ internal sealed class DigestScrub(
 
     private void NoteDependents(ColdKey key, KeyEntry entry)
     {
-        if (entry.Elements is { HasDependents: true } && _withDependents.Count <= AtOnceMax)
+        if (entry.Elements is { HasDependents: true })
         {
             _withDependents.Add(key);
         }
@@ -321,7 +315,7 @@ internal sealed class DigestScrub(
 
     /// <summary>Compares what the keys of a partition contribute with its digest.</summary>
     /// <returns>False when it has changed meanwhile.</returns>
-    private bool Conclude(ushort partition, long version, long epoch, List<ColdKey> keys, Dictionary<int, ulong[]> sums)
+    private bool Conclude(ushort partition, long version, long epoch, List<ColdKey>? keys, Dictionary<int, ulong[]> sums)
     {
         Shard shard = data.ShardOf(partition);
         lock (shard.Lock)
@@ -355,9 +349,9 @@ internal sealed class DigestScrub(
     }
 
     /// <summary>Sums up a partition of which all keys are in memory. The lock is held.</summary>
-    private bool TrySumAtOnce(Shard shard, ushort partition, List<ColdKey> keys, Dictionary<int, ulong[]> sums)
+    private bool TrySumAtOnce(Shard shard, ushort partition, List<ColdKey>? keys, Dictionary<int, ulong[]> sums)
     {
-        if (keys.Count > AtOnceMax || keys.Exists(key => shard.Find(key.Hash, key.Name) is null))
+        if (keys is null || keys.Exists(key => shard.Find(key.Hash, key.Name) is null))
         {
             return false;
         }
@@ -389,4 +383,19 @@ internal sealed class DigestScrub(
 
     private static ref ulong BucketOf(Dictionary<int, ulong[]> sums, KeyEntry entry) =>
         ref BucketsOf(sums, StoredName.SpaceOf(entry.Name))[(ulong)entry.DigestSeed % Limits.DigestBuckets];
+
+    private sealed class FewKeys
+    {
+        private long _nameBytes;
+
+        /// <summary>Null once they are too many or too long to keep.</summary>
+        public List<ColdKey>? All { get; private set; } = [];
+
+        public void Add(in ColdKey key)
+        {
+            _nameBytes += key.Name.Length;
+            All = All?.Count < AtOnceMax && _nameBytes <= Limits.ScanBatchBytes ? All : null;
+            All?.Add(key);
+        }
+    }
 }

@@ -227,7 +227,7 @@ internal sealed class EntryApplier(
                 continue;
             }
 
-            if (KeyspaceData.PartitionOf(records.Name) != records.Partition)
+            if (!records.RepeatsKey && KeyspaceData.PartitionOf(records.Name) != records.Partition)
             {
                 throw new RecordFormatException("a record is in the wrong partition");
             }
@@ -324,7 +324,7 @@ internal sealed class EntryApplier(
     private bool DeclareDelete(KeyEntry key, in JournalEntry.RecordEnumerator record, ref long resetBytes)
     {
         bool resets = key.Elements is { HasCounters: true } && OverwriteRecord.Is(record.Tag, record.Element);
-        resetBytes += resets ? LargeKeyLimits.CostOf(key.Elements!) : 0;
+        resetBytes += resets ? LargeKeyLimits.ResetCostOf(key) : 0;
         bool sweeps = resets && resetBytes > data.Memory.WorkingBytes;
         if (!sweeps && !Preload.NeedsScan(key))
         {

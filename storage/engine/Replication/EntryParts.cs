@@ -44,20 +44,22 @@ internal sealed class EntryParts(KeyspaceData data, ReadOnlyMemory<byte> entry)
         whole.BeginPart(part);
         int count = _start != default && TryAddMoment(part, whole) ? 1 : 0;
         (_end, Items) = (_start, 0);
-        var records = new JournalEntry.RecordEnumerator(whole.Body[_start.Bytes..], (uint)(whole.Count - _start.Records));
+        var named = new JournalEntry.RecordEnumerator(whole.Body[_start.KeyAt..], count: 1);
+        named.MoveNext();
+        JournalEntry.RecordEnumerator records = named.ContinueAt(whole.Body[_start.Bytes..], (uint)(whole.Count - _start.Records));
         for (ReadOnlySpan<byte> key = default; records.MoveNext() && HasRoom(part, beginsKey: !records.Name.SequenceEqual(key)); key = records.Name)
         {
             count++;
             if (!OverwriteRecord.IsOfElements(records))
             {
-                Add(part, records.Whole);
+                Add(part, records);
             }
             else if (!TryAddAllNames(part, records))
             {
                 break;
             }
 
-            _end = new Position(_end.Records + 1, _end.Bytes + records.Whole.Length, NameBytes: 0);
+            _end = new Position(_end.Records + 1, _end.Bytes + records.Whole.Length, NameBytes: 0, records.RepeatsKey ? _end.KeyAt : _end.Bytes);
         }
 
         ReplicatedEntry.EndPart(part, count, isLast: _end.Records == whole.Count);
@@ -71,14 +73,16 @@ internal sealed class EntryParts(KeyspaceData data, ReadOnlyMemory<byte> entry)
         return Items == 0 || (factor * Items < _itemsMax && factor * (part.Length + ((long)Items * LargeKeyLimits.RecordCost)) < _bytesMax);
     }
 
-    private void Add(RecordWriter part, ReadOnlySpan<byte> record)
+    private void Add(RecordWriter part, in JournalEntry.RecordEnumerator record)
     {
-        if (record.Length >= HeapRoom.AskFrom)
+        if (record.Whole.Length >= HeapRoom.AskFrom)
         {
-            data.Room.Take(record.Length);
+            data.Room.Take(record.Whole.Length);
         }
 
-        part.WriteBytes(record);
+        JournalEntry.BeginRecord(part, record.Partition, record.Name, record.Tag, record.Element, record.RepeatsKey && Items > 0);
+        part.WriteLength(record.Delta.Length);
+        part.WriteBytes(record.Delta);
         Items++;
     }
 
@@ -112,6 +116,7 @@ internal sealed class EntryParts(KeyspaceData data, ReadOnlyMemory<byte> entry)
         return names.Remaining == 0;
     }
 
-    /// <summary>The whole records before a position, their length, and the length of the next record's names before it.</summary>
-    private readonly record struct Position(int Records, int Bytes, int NameBytes);
+    /// <summary>The whole records before a position, their length, the length of the next record's names before it, and the start of the
+    /// last of them that names its key.</summary>
+    private readonly record struct Position(int Records, int Bytes, int NameBytes, int KeyAt);
 }

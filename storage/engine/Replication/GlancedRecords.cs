@@ -97,7 +97,7 @@ internal sealed class GlancedRecords(KeyspaceData data, CausalContext context)
 
         if (shard.Table.FindBlock(key.Hash, key.Name) is not (not 0 and uint block))
         {
-            return !shard.MayHaveCold(key.Hash);
+            return !shard.MayHaveCold(key.Hash, key.Name);
         }
 
         Span<byte> bytes = shard.Blocks.At(block);

@@ -98,7 +98,7 @@ internal sealed class PartitionSweeper(
         if (!isBack && _keys.MoveNext())
         {
             _steps = Sweep(_keys.Current);
-            return 1;
+            return 1 + (_keys.Current.Name.Length / (StepBytes / KeysPerStep));
         }
 
         if (isBack || !_hasFailed)

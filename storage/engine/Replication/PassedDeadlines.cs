@@ -149,7 +149,7 @@ internal sealed class PassedDeadlines(KeyspaceData data, CausalContext context, 
 
     private void NoteLate(KeyEntry entry, CallEffects effects)
     {
-        if (data.Tombstones.Count < data.Resets.TombstonesMax)
+        if (data.Tombstones.Weight < data.Resets.TombstonesMax)
         {
             effects.Tombstones.Add((entry, Tombstones.Late));
         }

@@ -47,7 +47,7 @@ internal sealed class Preload(KeyspaceData data, ColdReader reader)
     {
         (Shard shard, ulong hash) = (data.ShardOf(partition), data.HashOf(partition, name));
         KeyEntry? entry = shard.Find(hash, name);
-        bool isMissing = entry is null ? shard.MayHaveCold(hash) : data.Unswept.IsStale(entry);
+        bool isMissing = entry is null ? shard.MayHaveCold(hash, name) : data.Unswept.IsStale(entry);
         if (isMissing && !IsLastMissing(name) && Replaced?.Contains(hash) != true)
         {
             _keys.Add((new ColdKey(hash, partition, name.ToArray()), Removed: null));

@@ -51,7 +51,7 @@ internal sealed class TombstoneSweeper(
     /// <exception cref="StorageException">The store failed.</exception>
     public void SweepInReplay()
     {
-        if (data.Tombstones.Count > data.Resets.TombstonesMax / 2)
+        if (data.Tombstones.Weight > data.Resets.TombstonesMax / 2)
         {
             SweepTable();
         }
@@ -222,7 +222,7 @@ internal sealed class TombstoneSweeper(
     /// <returns>Whether the record still holds tombstones.</returns>
     private bool KeepsInMemory(Tombstone record)
     {
-        if (data.Tombstones.Count <= data.Resets.TombstonesMax / 2 || data.Resets.Take(record.Entry, record.Suffix) is not { } left)
+        if (data.Tombstones.Weight <= data.Resets.TombstonesMax / 2 || data.Resets.Take(record.Entry, record.Suffix) is not { } left)
         {
             return true;
         }

@@ -309,7 +309,7 @@ internal sealed class ColdReader : IDisposable
             entry = shard.Find(hash, name);
             if (entry is null)
             {
-                return !shard.MayHaveCold(hash);
+                return !shard.MayHaveCold(hash, name);
             }
 
             supplies.Pin(entry);

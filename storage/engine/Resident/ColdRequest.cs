@@ -31,7 +31,7 @@ internal readonly record struct ColdKey(ulong Hash, ushort Partition, byte[] Nam
 }
 
 /// <summary>A run of head rows a call needs from the store.</summary>
-internal sealed record KeyPageRequest(int Space, ulong From, int Rows, ulong Last = KeyHash.Last, long NameBytes = long.MaxValue);
+internal sealed record KeyPageRequest(int Space, ulong From, int Rows, ulong Last = KeyHash.Last, long NameBytes = Abstractions.Limits.ScanBatchBytes);
 
 /// <summary>An element of a paged collection that may be in the store.</summary>
 internal readonly record struct ColdElement(KeyEntry Entry, Collection Elements, int Generation, byte[] Suffix);

@@ -48,6 +48,9 @@ internal sealed class KindsInUse : IRecordKinds
     /// <summary>Stands for such renames of and onto keys with counters.</summary>
     public const byte CounterRenameTag = 23;
 
+    /// <summary>Stands for journal records that omit a long key name. Until it is in use, each record has its key.</summary>
+    public const byte RepeatedKeyTag = 22;
+
     private readonly KeyTypeCatalog _types;
     private readonly ILogger _logger;
     private readonly string? _path;
@@ -124,6 +127,7 @@ internal sealed class KindsInUse : IRecordKinds
 
     private IEnumerable<KnownRecordKind> All =>
     [
+        new(RepeatedKeyTag, "repeated key", Hash: 0, IsInUse: false),
         new(CounterRenameTag, "counter rename", Hash: 0, IsInUse: false),
         new(PatchTag, PatchName, Hash: 0, IsInUse: false),
         new(InsertionOrderTag, "insertion order", Hash: 0, IsInUse: false),

@@ -24,12 +24,25 @@ internal readonly struct LargeKeyLimits(int? records, int? sentWholeBytes = null
     public static bool MayLoadWhole(in RecordState value, long memoryMax) =>
         Math.Max(value.PagedBytes, value.Length) <= Math.Max(Limits.LargeKeyBytes, memoryMax / WholeValueCopies);
 
+    /// <summary>What the reset of a counter needs beyond <see cref="RecordCost"/>, because its row has the key's name.</summary>
+    public static int ResetNameCost(ReadOnlySpan<byte> name) => Math.Max(0, name.Length - RecordCost);
+
+    /// <summary>The memory that a call needs to reset every counter of a collection.</summary>
+    public static long ResetCostOf(KeyEntry key) => CostOf(key.Elements!) + (key.Elements!.Counts.Total * ResetNameCost(key.Name));
+
+    /// <summary>Whether consecutive journal records share a key name. <see cref="RecordCost"/> covers a short one.</summary>
+    public bool SharesName(int nameBytes, KindsInUse kinds) =>
+        nameBytes > (records is null ? RecordCost : 0) && nameBytes <= Limits.RepeatedNameBytesMax && kinds.RefusalOf(KindsInUse.RepeatedKeyTag) is null;
+
     public int SliceBytes(long memoryMax) =>
         (int)Math.Min(((records * RecordCost) ?? Limits.LargeKeyBytes) / SlicesPerLargeKey, Limits.WorkingBytes(memoryMax) / SlicesInWorkingMemory);
 
     /// <summary>The number of elements from which a trim without a range tombstone runs in slices.</summary>
-    public long TrimElements(Collection elements, long memoryMax) =>
-        (records + 1) ?? Math.Min(Limits.SlicedTrimElementsMin, 2 + (Limits.WorkingBytes(memoryMax) / ((2 * elements.AverageBytes) + RecordCost)));
+    public long TrimElements(KeyEntry key, long memoryMax)
+    {
+        long cost = (2 * key.Elements!.AverageBytes) + RecordCost + (key.Elements.HasCounters ? ResetNameCost(key.Name) : 0);
+        return (records + 1) ?? Math.Min(Limits.SlicedTrimElementsMin, 2 + (Limits.WorkingBytes(memoryMax) / cost));
+    }
 
     public bool IsLarge(int valueBytes, long memoryMax) =>
         valueBytes > (records is null ? Math.Min(Limits.WorkingBytes(memoryMax), Limits.LargeValueBytes) : 2 * Limits.ValuePartBytes);

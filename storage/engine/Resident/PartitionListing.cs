@@ -21,6 +21,7 @@ internal sealed class PartitionListing(KeyspaceData data, ColdReader reader, Key
 
     private readonly List<ListedKey> _keys = [];
     private long _looked;
+    private long _nameBytes;
 
     public static ulong PositionOf(ushort partition, ReadOnlySpan<byte> stored) =>
         (partition * KeyQuery.PartitionWidth) + (uint)XxHash3.HashToUInt64(stored);
@@ -50,14 +51,13 @@ internal sealed class PartitionListing(KeyspaceData data, ColdReader reader, Key
                 continue;
             }
 
-            if (_looked >= limit)
+            if (_looked >= limit || _nameBytes > AnswerBytes)
             {
                 return EndAt(from);
             }
 
             long slice = Math.Clamp(Math.Max(limit, count / Slices), SliceKeysLeast, SliceKeysMax);
-            ulong to = Math.Min(end, from + (KeyQuery.PartitionWidth * (ulong)slice / (ulong)count) + 1);
-            AddSlice(partition, from, to);
+            ulong to = AddSlice(partition, from, Math.Min(end, from + (KeyQuery.PartitionWidth * (ulong)slice / (ulong)count) + 1));
             if (to < end)
             {
                 return EndAt(to);
@@ -69,7 +69,8 @@ internal sealed class PartitionListing(KeyspaceData data, ColdReader reader, Key
 
     private long CountIn(ushort partition) => data.CountIn(query.Space, partition);
 
-    private void AddSlice(ushort partition, ulong from, ulong to)
+    /// <returns>The position before which the answer is complete.</returns>
+    private ulong AddSlice(ushort partition, ulong from, ulong to)
     {
         foreach (PassedKey key in reader.Keys.Pass(query.Space, partition))
         {
@@ -84,8 +85,12 @@ internal sealed class PartitionListing(KeyspaceData data, ColdReader reader, Key
             if (Matches(query.Pattern, name) && FindType(partition, key) is byte type)
             {
                 _keys.Add(new ListedKey(position, type, name.ToArray()));
+                _nameBytes += name.Length;
+                to = _nameBytes > AnswerBytes + (AnswerBytes / 2) ? Truncate(to) : to;
             }
         }
+
+        return to;
     }
 
     /// <summary>The type of a key that readers see. The key stays where it is.</summary>
@@ -106,7 +111,7 @@ internal sealed class PartitionListing(KeyspaceData data, ColdReader reader, Key
                 return now.IsPast(KeyBlock.DeadlineIn(resting)) ? null : KeyBlock.TypeIn(resting);
             }
 
-            if (!shard.MayHaveCold(key.Hash))
+            if (!shard.MayHaveCold(key.Hash, key.Name))
             {
                 return null;
             }
@@ -121,7 +126,11 @@ internal sealed class PartitionListing(KeyspaceData data, ColdReader reader, Key
         return reader.Keys.FindKeyRow(key) is { } row && !now.IsPast(row.Deadline) ? row.TypeOrder : null;
     }
 
-    private KeyListing EndAt(ulong next)
+    private KeyListing EndAt(ulong next) => new(_looked, Truncate(next), _keys);
+
+    /// <summary>Sorts the keys, and drops those that do not fit into an answer.</summary>
+    /// <returns>The position of the first of those, or else <paramref name="next"/>.</returns>
+    private ulong Truncate(ulong next)
     {
         _keys.Sort(static (left, right) => left.Position.CompareTo(right.Position));
         long bytes = 0;
@@ -129,10 +138,12 @@ internal sealed class PartitionListing(KeyspaceData data, ColdReader reader, Key
         {
             if (bytes > AnswerBytes && _keys[i].Position != _keys[i - 1].Position)
             {
-                return new KeyListing(_looked, _keys[i].Position, _keys[..i]);
+                (next, _nameBytes) = (_keys[i].Position, bytes);
+                _keys.RemoveRange(i, _keys.Count - i);
+                break;
             }
         }
 
-        return new KeyListing(_looked, next, _keys);
+        return next;
     }
 }

@@ -11,6 +11,7 @@ namespace Marekvs.Storage.Engine.Resident;
 internal sealed class Shard
 {
     private readonly PartitionTable _partitions;
+    private readonly SliceIndexes _slices;
     private readonly KeyTypeCatalog _types;
     private readonly RecordDigests _digests;
     private readonly int _bundledMax;
@@ -56,7 +57,7 @@ internal sealed class Shard
 
     public Shard(int index, PartitionTable partitions, SliceIndexes slices, KeyTypeCatalog types, long hashSeed, int bundledMax)
     {
-        (Index, _bundledMax) = (index, bundledMax);
+        (Index, _slices, _bundledMax) = (index, slices, bundledMax);
         (_partitions, _types, _digests) = (partitions, types, new RecordDigests(types));
         Blocks = new KeyBlocks(types, hashSeed);
         Table = new KeyTable(slices, Blocks);
@@ -122,10 +123,11 @@ internal sealed class Shard
     public bool Has(ulong hash, ReadOnlySpan<byte> name) => Table.Locate(hash, name).Exists;
 
     /// <summary>Whether a key that is not in memory may be in the store.</summary>
-    public bool MayHaveCold(ulong hash) => HasColdKeys && StoredFilter.MayContain(hash);
+    public bool MayHaveCold(ulong hash, ReadOnlySpan<byte> name) =>
+        HasColdKeys && _slices.Find(StoredName.SpaceOf(name), KeyHash.PartitionOf(hash)) is { Counts.Cold: > 0 } && StoredFilter.MayContain(hash);
 
     /// <summary>Whether only the store can tell what a key is.</summary>
-    public bool IsCold(ulong hash, ReadOnlySpan<byte> name) => MayHaveCold(hash) && !Has(hash, name);
+    public bool IsCold(ulong hash, ReadOnlySpan<byte> name) => MayHaveCold(hash, name) && !Has(hash, name);
 
     /// <summary>Unpacks a key. Nothing is unloaded for it, since a running call may have opened other keys.</summary>
     public KeyEntry Unpack(ulong hash, in KeySlot slot)
@@ -179,10 +181,10 @@ internal sealed class Shard
         return true;
     }
 
-    /// <summary>Queues an entry for <see cref="KeyPacking"/>.</summary>
+    /// <summary>Queues a small entry for <see cref="KeyPacking"/>, whose lists keep its name for a while after it is unloaded.</summary>
     public void PackLater(KeyEntry entry)
     {
-        if (!entry.IsListed && entry.Value.Length < BlockSlabs.BlockBytesMax)
+        if (!entry.IsListed && entry.Name.Length + entry.Value.Length < BlockSlabs.BlockBytesMax)
         {
             entry.IsListed = true;
             Recent.Enqueue(entry);

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Collections.Concurrent;
+using Marekvs.Abstractions;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Storage;
 
@@ -16,6 +17,7 @@ internal sealed class StoredDeadlines
 
     private readonly Lock _lock = new();
     private readonly ConcurrentQueue<(ColdKey Key, long Deadline)> _orphans = [];
+    private long _orphanNameBytes;
     private long? _firstWritten;
     private long _firstFound = Cell.NoDeadline;
     private byte[] _reached = RowAt(0);
@@ -48,7 +50,7 @@ internal sealed class StoredDeadlines
     /// <summary>The next keys whose deadline has passed, oldest first. One thread asks at a time.</summary>
     /// <param name="store">The store.</param>
     /// <param name="now">Unix milliseconds.</param>
-    /// <param name="atMost">How many.</param>
+    /// <param name="atMost">How many; fewer if their names are long.</param>
     /// <exception cref="StorageException">The store failed.</exception>
     public List<(ushort Partition, byte[] Name, long Deadline)> ReadDue(IStore store, long now, int atMost)
     {
@@ -61,24 +63,27 @@ internal sealed class StoredDeadlines
         }
 
         using IStoreScan scan = store.Scan(_reached, to);
-        while (due.Count < atMost && scan.MoveNext())
+        bool isFull = false;
+        for (long bytes = 0; !isFull && scan.MoveNext(); isFull = due.Count == atMost || bytes >= Limits.BatchBytes)
         {
+            bytes += scan.Key.Length;
             _firstFound = Math.Min(_firstFound, DeadlineOf(scan.Key));
             due.Add((BinaryPrimitives.ReadUInt16BigEndian(scan.Key[PartitionAt..]), scan.Key[NameAt..].ToArray(), DeadlineOf(scan.Key)));
         }
 
-        _reached = due.Count < atMost ? to : [.. scan.Key, 0];
+        _reached = isFull ? [.. scan.Key, 0] : to;
         return due;
     }
 
     /// <summary>Notes a row that its key knows nothing of, as a flush leaves them.</summary>
     /// <returns>Whether so many wait that a checkpoint is due. Those beyond are found again after it.</returns>
-    public bool AddOrphan(ColdKey key, long deadline)
+    public bool AddOrphan(ColdKey key, long deadline, long nameBytesMax)
     {
         const int OrphansMax = 50_000;
-        bool isFull = _orphans.Count >= OrphansMax;
+        bool isFull = _orphans.Count >= OrphansMax || Volatile.Read(ref _orphanNameBytes) >= nameBytesMax;
         if (!isFull)
         {
+            Interlocked.Add(ref _orphanNameBytes, key.Name.Length);
             _orphans.Enqueue((key, deadline));
         }
 
@@ -89,6 +94,7 @@ internal sealed class StoredDeadlines
     {
         for (int left = _orphans.Count; left > 0 && _orphans.TryDequeue(out (ColdKey Key, long Deadline) orphan); left--)
         {
+            Interlocked.Add(ref _orphanNameBytes, -orphan.Key.Name.Length);
             StorageKeys.WriteDeadline(row, orphan.Deadline, orphan.Key.Partition, orphan.Key.Name);
             batch.Delete(row.Written);
         }

@@ -51,7 +51,7 @@ internal sealed class StoredRemovals(TombstoneTable table, StoredResets resets, 
     /// <summary>Takes those that are too many from the records that a committed change has marked; their shards are locked.</summary>
     public void TakeExcess(List<(KeyEntry Entry, byte[] Suffix)> marked)
     {
-        if (table.Count + marked.Count > ListedMax)
+        if (table.Weight + marked.Count > ListedMax)
         {
             marked.RemoveAll(record => TryTake(new Tombstone(record.Entry, record.Suffix)));
         }

@@ -13,9 +13,6 @@ internal sealed class StoredResets(
     KeyTypeCatalog types, TombstoneTable tombstones, CheckpointRequests checkpoints, Func<ushort, Shard> shardOf, Func<long> memoryMax,
     long hashSeed, int residentElementsMax)
 {
-    /// <summary>About the memory of a tombstone with a short name.</summary>
-    public const int TombstoneBytes = 512;
-
     private const int UnsavedBytesMax = 16 * 1024 * 1024;
 
     private readonly ResetGroup[][] _groups = [.. Enumerable.Repeat<ResetGroup[]>([], Limits.Partitions)];
@@ -38,8 +35,8 @@ internal sealed class StoredResets(
 
     public bool NeedsCheckpoint => Volatile.Read(ref _unsavedBytes) > Math.Min(UnsavedBytesMax, Limits.WorkingBytes(memoryMax()));
 
-    /// <summary>The number of tombstones that may stay in memory.</summary>
-    public long TombstonesMax => Limits.WorkingBytes(memoryMax()) / TombstoneBytes;
+    /// <summary>The <see cref="TombstoneTable.Weight"/> that may stay in memory.</summary>
+    public long TombstonesMax => Limits.WorkingBytes(memoryMax()) / Tombstone.Bytes;
 
     /// <summary>Summarizes the rows, when the node opens.</summary>
     public void Load(IStore store)
@@ -94,14 +91,14 @@ internal sealed class StoredResets(
     public void TakeExcess(List<(KeyEntry Entry, byte[] Suffix)> marked)
     {
         int added = marked.Count;
-        bool isFull = tombstones.Count + added > TombstonesMax;
+        bool isFull = tombstones.Weight + added > TombstonesMax;
         int kept = 0;
         for (int i = 0; i < added; i++)
         {
             (KeyEntry entry, byte[] suffix) = marked[i];
 
             // Each listed tombstone pins its key. A delete puts back only as many as a small collection has elements.
-            bool isExcess = isFull || entry.Pins + added > residentElementsMax / 2 || suffix.Length > TombstoneBytes;
+            bool isExcess = isFull || entry.Pins + added > residentElementsMax / 2 || suffix.Length > Tombstone.Bytes;
             if (!isExcess || !entry.IsTouched || Take(entry, suffix) is not { IsTombstone: false })
             {
                 marked[kept++] = marked[i];

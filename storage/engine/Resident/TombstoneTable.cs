@@ -11,6 +11,9 @@ namespace Marekvs.Storage.Engine.Resident;
 /// when a tombstone comes and deleted when it goes. While a node is away there may be millions.</remarks>
 internal sealed class TombstoneTable
 {
+    /// <summary>A short row takes about a quarter of a tombstone's memory.</summary>
+    private const int RowsPerWeight = 4;
+
     private readonly Lock _lock = new();
     private readonly SortedDictionary<ushort, HashSet<Tombstone>> _records = [];
     private readonly Dictionary<KeyEntry, int> _countsByKey = [];
@@ -23,14 +26,21 @@ internal sealed class TombstoneTable
     private readonly Dictionary<Tombstone, TombstoneChange> _unwritten = [];
 
     private int _count;
+    private long _weight;
+
+    // What the long names in the changes weigh.
+    private long _changedNameWeight;
 
     public int Count => Volatile.Read(ref _count);
+
+    /// <summary>The sum of <see cref="Tombstone.Weight"/>.</summary>
+    public long Weight => Volatile.Read(ref _weight);
 
     /// <summary>What the checkpoint under way has to write.</summary>
     public IReadOnlyDictionary<Tombstone, TombstoneChange> Unwritten => _unwritten;
 
-    /// <summary>About how many rows wait for the next checkpoint.</summary>
-    public int UnsavedCount => _changed.Count;
+    /// <summary>About how many rows wait for the next checkpoint. One with a long name counts as several.</summary>
+    public long UnsavedCount => _changed.Count + (RowsPerWeight * _changedNameWeight);
 
     /// <summary>Adds a record, which keeps its key in memory. The lock of its shard is held.</summary>
     /// <param name="record">The record.</param>
@@ -52,6 +62,7 @@ internal sealed class TombstoneTable
             if (!records.TryGetValue(record, out Tombstone known))
             {
                 _count++;
+                _weight += record.Weight;
                 _changed[record] = new TombstoneChange(IsNew: !_changed.ContainsKey(record));
             }
             else if (ReferenceEquals(known.Entry, record.Entry))
@@ -97,6 +108,7 @@ internal sealed class TombstoneTable
                 _records.Remove(record.Entry.Partition);
             }
 
+            _weight -= record.Weight;
             if (--_count == 0)
             {
                 // No round would take the turns of records that were removed early.
@@ -105,7 +117,7 @@ internal sealed class TombstoneTable
 
             if (!(_changed.Remove(record, out TombstoneChange change) && change.IsNew))
             {
-                _changed[record] = new TombstoneChange(IsDeleted: true);
+                NoteUnlisted(record, new TombstoneChange(IsDeleted: true));
             }
 
             Pin(record.Entry, -1);
@@ -216,6 +228,7 @@ internal sealed class TombstoneTable
 
             _changed.Clear();
             _changed.TrimExcess();
+            _changedNameWeight = 0;
         }
     }
 
@@ -243,8 +256,14 @@ internal sealed class TombstoneTable
         lock (_lock)
         {
             Remove(Find(record) ?? record);
-            _changed[record] = change;
+            NoteUnlisted(record, change);
         }
+    }
+
+    private void NoteUnlisted(Tombstone record, TombstoneChange change)
+    {
+        _changed[record] = change;
+        _changedNameWeight += record.Weight - 1;
     }
 
     /// <summary>Whether a record is still one of these; not when its key was dropped and has come again.</summary>
@@ -266,6 +285,12 @@ internal readonly record struct TombstoneChange(Stamp Removed = default, bool Is
 /// <param name="Suffix">Its place in the key.</param>
 internal readonly record struct Tombstone(KeyEntry Entry, byte[] Suffix)
 {
+    /// <summary>About the memory of one with short names.</summary>
+    public const int Bytes = 512;
+
+    /// <summary>Its memory, in units of that.</summary>
+    public int Weight => 1 + ((Entry.Name.Length + Suffix.Length) / Bytes);
+
     public bool Equals(Tombstone other) => Suffix.AsSpan().SequenceEqual(other.Suffix) &&
         (ReferenceEquals(Entry, other.Entry) ||
             (Entry.Hash == other.Entry.Hash && Entry.Name.AsSpan().SequenceEqual(other.Entry.Name)));

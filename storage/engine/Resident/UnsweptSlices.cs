@@ -54,5 +54,5 @@ internal sealed class UnsweptSlices(PartitionTable partitions)
     /// <summary>The same for a key in any form; its shard is locked.</summary>
     public bool IsStale(Shard shard, ulong hash, ReadOnlySpan<byte> name) =>
         !IsEmpty && Contains(StoredName.SpaceOf(name), KeyHash.PartitionOf(hash)) &&
-        (shard.Table.Find(hash, name) is { } entry ? IsStale(entry) : shard.Has(hash, name) || shard.MayHaveCold(hash));
+        (shard.Table.Find(hash, name) is { } entry ? IsStale(entry) : shard.Has(hash, name) || shard.MayHaveCold(hash, name));
 }

@@ -13,6 +13,9 @@ internal sealed partial class Dataset(string name, int count, int width)
     /// <summary>The number of arguments that a word with <c>%</c> stands for.</summary>
     private const int Repeats = 300;
 
+    /// <summary>What the dataset "names" appends to its keys.</summary>
+    private static readonly string KeyPadding = new('~', 21_000);
+
     private readonly string _padding = new(new Random(1).GetItems("abcdefghijklmnopqrstuvwxyz".AsSpan(), width - 7));
 
     public static IReadOnlyList<Dataset> All { get; } =
@@ -21,14 +24,14 @@ internal sealed partial class Dataset(string name, int count, int width)
         new("small-json", 8000, 800), new("large-json", Repeats, 21_000),
         new("suggestions", 8000, 800), new("indexed", 3000, 2100),
         new("vectors", 8000, 800), new("sketches", Repeats, 21_000),
-        new("series", 400_000, 21_000), new("groups", Repeats, 21_000),
+        new("series", 400_000, 21_000), new("groups", Repeats, 21_000), new("names", Repeats, 7),
     ];
 
     public string Name => name;
 
     /// <summary>Writes an element as <c>#number</c>.</summary>
     public static string Abbreviate(string text) =>
-        text is [_, _, _, _, _, _, '_', ..] && int.TryParse(text.AsSpan(0, 6), out int number) ? $"#{number}" : text;
+        text is [_, _, _, _, _, _, '_', ..] && int.TryParse(text.AsSpan(0, 6), out int number) ? $"#{number}" : text.TrimEnd('~');
 
     /// <summary>Replaces <c>{N}</c>, <c>{N-1}</c>, <c>{N/2+1}</c> and the like with numbers.</summary>
     public string Evaluate(string text) => Formula().Replace(text, formula =>
@@ -108,14 +111,14 @@ internal sealed partial class Dataset(string name, int count, int width)
         {
             foreach ((string command, string each) in collections)
             {
-                yield return [.. command.Split(' '), .. Expand(each, numbers)];
+                yield return [.. Arguments(command), .. Expand(each, numbers)];
             }
 
             foreach (int number in numbers)
             {
                 string element = Pad($"#{number}");
-                yield return ["XADD", "stream", $"{number}-1", "f", element];
-                yield return ["ZINCRBY", "counters", "1", element];
+                yield return ["XADD", Pad("stream"), $"{number}-1", "f", element];
+                yield return ["ZINCRBY", Pad("counters"), "1", element];
             }
         }
 
@@ -136,10 +139,15 @@ internal sealed partial class Dataset(string name, int count, int width)
     private IEnumerable<string> Expand(string words, IEnumerable<int> numbers) =>
         numbers.SelectMany(number => words.Replace("%", $"{number}", StringComparison.Ordinal).Split(',')).Select(Pad);
 
-    private string Pad(string word) => word is ['#', >= '0' and <= '9', ..] ? $"{Parse(word[1..]):D6}_{_padding}" : word;
+    private string Pad(string word) => word is ['#', >= '0' and <= '9', ..] ? $"{Parse(word[1..]):D6}_{_padding}"
+        : name == "names" && KeyWord().IsMatch(word) ? word + KeyPadding
+        : word;
 
     private static int Parse(string number) => int.Parse(number, CultureInfo.InvariantCulture);
 
     [GeneratedRegex(@"\{N(/2)?([+-]\d+)?\}")]
     private static partial Regex Formula();
+
+    [GeneratedRegex(@"^(list|same|set|zset|hash|array|stream|counters|new|copy|\{k\}\d+)$")]
+    private static partial Regex KeyWord();
 }
