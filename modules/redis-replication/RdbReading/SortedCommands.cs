@@ -7,7 +7,7 @@ namespace Marekvs.Modules.RedisReplication.RdbReading;
 
 /// <summary>
 /// Sorts small commands that each create one key by partition, which is the order of a node's store. Plain strings are combined into MSETs.
-/// A partition is then complete before any of its keys is unloaded, so a node looks up none of them on disk, and its files barely overlap.
+/// An empty partition is then usually filled before any of its keys is unloaded, so the node need not look them up on disk.
 /// </summary>
 internal sealed class SortedCommands(CommandReceiver receiver, Func<Stream> createFile) : IDisposable
 {
