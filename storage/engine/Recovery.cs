@@ -145,7 +145,7 @@ internal sealed class Recovery(
     /// <summary>The store has nothing of a move that is replayed: see <see cref="HeadMoves"/>.</summary>
     private void Move(in JournalEntry.RecordEnumerator record, Origin writer)
     {
-        if (_lastMoved != Entries)
+        if (record.Tag == RenameRecord.Tag && _lastMoved != Entries)
         {
             // A sweep may take a checkpoint, which must not fall between two moves of one entry.
             _lastMoved = Entries;
@@ -172,7 +172,7 @@ internal sealed class Recovery(
                     break;
                 default:
                     HeadMove.Apply(data, _joins.Effects, source, destination);
-                    context.Clears.Drop(destination.Partition, HeadMove.IsDeleteOf(destination));
+                    HeadMove.Commit(data.RangeSweeps, context.Clears, destination.Elements!, source, destination);
                     break;
             }
 

@@ -829,15 +829,7 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
             return false;
         }
 
-        // A range sweep goes by name, and would remove elements that have moved in. Nor may this call start one there.
-        KeyEntry from = Seen(source)!;
-        Needs.Obstacle ??= _data.RangeSweeps.Find(StoredNameOf(destination));
-        if (Find(destination) is { IsTouched: true } && !_ticket!.AvoidsRangeTombstones)
-        {
-            _ticket.AvoidsRangeTombstones = true;
-            Needs.Obstacle ??= _data.Moves;
-        }
-
+        KeyEntry from = SeenUnswept(source)!;
         if (Needs.IsEmpty && !_data.Moves.TryAdd(from.Partition, KeyspaceData.PartitionOf(destination.Name)))
         {
             Needs.Obstacle = _data.Moves;
@@ -853,7 +845,7 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
         {
             (KeyEntry to, Collection moved) = (Keys.ForWrite(destination), from.Elements!);
             OnTakeBack(() => Needs.Retarget(moved, from));
-            AfterCommit(() => _context.Clears.Drop(to.Partition, HeadMove.IsDeleteOf(to)));
+            AfterCommit(() => HeadMove.Commit(_data.RangeSweeps, _context.Clears, moved, from, to));
             _deltas.Move(from, to);
             HeadMove.Apply(_data, _effects, from, to);
         }

@@ -8,9 +8,6 @@ namespace Marekvs.Storage.Engine.Execution;
 /// only a node without peers can afford.</summary>
 internal static class HeadMove
 {
-    /// <summary>Selects the remembered deletes that must be dropped: their vectors may cover the dots that have moved in.</summary>
-    public static Predicate<PendingClear> IsDeleteOf(KeyEntry destination) => clear => destination.Name.AsSpan().SequenceEqual(clear.Name);
-
     /// <summary>Replaces the content of one key by the collection of another in the same space; both shards are locked.</summary>
     public static void Apply(KeyspaceData data, CallEffects effects, KeyEntry source, KeyEntry destination)
     {
@@ -23,6 +20,23 @@ internal static class HeadMove
         effects.SetRegister(destination, register);
         ShareRows(data, source, destination);
         MoveTombstones(data, effects, source, destination);
+    }
+
+    /// <summary>Completes a committed move. Deletes and trims are listed by key name: those of the destination end, because their vectors
+    /// may cover the dots that have moved in, and unswept trims of the source follow its collection.</summary>
+    public static void Commit(RangeSweeps sweeps, PendingClears clears, Collection moved, KeyEntry source, KeyEntry destination)
+    {
+        Array.ForEach(sweeps.Of(destination.Name), sweeps.Complete);
+        clears.Drop(destination.Partition, clear => clear.Name.SequenceEqual(destination.Name));
+        foreach (RangeSweep sweep in sweeps.Of(source.Name))
+        {
+            RangeSweep rest = sweep.ContinueUnder(destination);
+            moved.Hidden = moved.Hidden?.Replace(sweep, rest);
+            clears.Add(PendingClear.OfRange(destination.Partition, destination.Name, rest.Tombstone, rest.Tombstone.Vector.Newest));
+            sweeps.Add(rest, destination);
+            sweeps.Complete(sweep);
+            clears.Drop(source.Partition, clear => clear.Range == sweep.Tombstone);
+        }
     }
 
     /// <summary>Lists the tombstones in a moved collection under its new name.</summary>

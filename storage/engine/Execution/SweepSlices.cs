@@ -49,6 +49,12 @@ internal sealed class SweepSlices(KeyspaceData data, ColdReader reader, ChangeCo
         (Shard shard, ulong hash) = (data.ShardOf(sweep.Partition), data.HashOf(sweep.Name));
         lock (shard.Lock)
         {
+            if (sweep.Tombstone.IsSwept)
+            {
+                // A rename has ended it, and the name may stand for another collection.
+                return null;
+            }
+
             call.Begin(Moment.At(-1), dot: default, readOnly: true, _ticket);
             KeyEntry? entry = shard.Find(hash, sweep.Name);
             if (entry is null ? shard.MayHaveCold(hash, sweep.Name) : data.Unswept.IsStale(entry))

@@ -30,6 +30,8 @@ internal sealed class HiddenRanges(RangeSweep[] sweeps)
 
     public HiddenRanges? Without(RangeSweep sweep) => Array.FindAll(sweeps, other => other != sweep) is [_, ..] rest ? new(rest) : null;
 
+    public HiddenRanges Replace(RangeSweep old, RangeSweep next) => new(Array.ConvertAll(sweeps, sweep => sweep == old ? next : sweep));
+
     /// <summary>The hidden elements of a kind, or entries of an index.</summary>
     public long CountOf(RecordKind kind) => sweeps.Sum(sweep => sweep.Kind == (kind.Indexed ?? kind) ? sweep.Remaining : 0);
 

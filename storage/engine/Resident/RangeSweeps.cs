@@ -20,6 +20,8 @@ internal sealed class RangeSweeps
 
     public bool HasIn(ushort partition) => !IsEmpty && All.Any(sweep => sweep.Partition == partition);
 
+    public RangeSweep[] Of(byte[] name) => Array.FindAll(_all, sweep => name.SequenceEqual(sweep.Name));
+
     /// <summary>A sweep of a key that is not among its hidden ranges; null if there is none.</summary>
     public RangeSweep? Find(ReadOnlySpan<byte> name, HiddenRanges? except = null)
     {
@@ -130,6 +132,15 @@ internal sealed class RangeSweep(ushort partition, byte[] name, RangeTombstone t
             Pins.Pin(entry);
         }
     }
+
+    /// <summary>The rest of this sweep, for the key that its collection has moved to.</summary>
+    public RangeSweep ContinueUnder(KeyEntry key) => new(key.Partition, key.Name, tombstone.Clone(), kind)
+    {
+        Rest = Rest,
+        Remaining = Remaining,
+        NeedsCheckpoint = NeedsCheckpoint,
+        Uncompacted = Uncompacted is null ? null : key,
+    };
 
     public StoredElement Apply(StoredElement record) =>
         record.Suffix[0] == kind.Tag && tombstone.TryRemove(kind, record.Suffix, record.State, out RecordState left) ? record with { State = left } : record;

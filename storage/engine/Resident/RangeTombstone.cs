@@ -64,6 +64,8 @@ internal sealed class RangeTombstone(byte[] from, byte[] to, VersionVector vecto
             : throw new RecordFormatException("invalid range tombstone");
     }
 
+    public RangeTombstone Clone() => (RangeTombstone)MemberwiseClone();
+
     /// <summary>Encodes everything but the vector.</summary>
     public byte[] ToElement()
     {

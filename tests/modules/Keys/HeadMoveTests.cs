@@ -74,6 +74,40 @@ public sealed class HeadMoveTests
     }
 
     [TestMethod]
+    [DataRow("RPUSH a #", "LTRIM a 90 -1; RENAME a b")]
+    [DataRow("RPUSH a #; RPUSH b x#", "LTRIM b 90 -1; LTRIM a 45 55; RENAME a b")]
+    [DataRow("ZINCRBY a # m#", "ZREMRANGEBYRANK a 0 90; RENAME a b; EXPIRE b 100")]
+    [DataRow("ZADD a # m#", "RENAME a b; ZREMRANGEBYRANK b 0 90; RENAME b a; ZADD b 5 m5")]
+    public async Task Rename_AfterATrim_DoesNotWaitForTheSweep(string fill, string lines)
+    {
+        foreach ((bool isTransaction, bool checkpoints) in new[] { (false, false), (false, true), (true, false), (true, true) })
+        {
+            await using KeyspaceRunner plain = ModuleSet.Open();
+            await using KeyspaceRunner node = ModuleSet.Open(Moving);
+            Array.ForEach([plain, node], runner => Fill(runner, fill));
+            await node.Keyspace.ReloadAsync();
+            int rows = ((SortedStore)node.Store).Count;
+
+            foreach (string[] commands in lines.Split("; ").Chunk(isTransaction ? 9 : 1))
+            {
+                Assert.AreEqual(plain.Connection.RunTransaction(commands.Select(CommandLine.Split)), node.Connection.RunTransaction(commands.Select(CommandLine.Split)));
+            }
+
+            if (checkpoints)
+            {
+                await node.Keyspace.CheckpointAsync();
+                Assert.IsGreaterThan(100, ((SortedStore)node.Store).Count, "the trimmed rows are left to the sweep");
+            }
+
+            await node.CrashAsync();
+            await node.Keyspace.RewriteMovedKeysAsync();
+            AssertSameData(plain, node);
+            await AssertDigestsAsync(node);
+            Assert.IsLessThan(rows / 2, ((SortedStore)node.Store).Count);
+        }
+    }
+
+    [TestMethod]
     public async Task Crash_BetweenTheBatchesOfACheckpoint_LosesNothing()
     {
         await using KeyspaceRunner node = ModuleSet.Open(Moving with { SegmentBytes = 8 << 20 });
