@@ -62,6 +62,7 @@ internal static class JsonUpdates
         }
 
         RespWriter writer = call.Writer;
+        var removals = new NestedRemovals((place, count) => place == Normalize(index, count));
         return ForEach(call, path, JsonType.Array, "json.arrpop", (editor, key, node) =>
         {
             var array = new JsonArray(key, node);
@@ -70,25 +71,31 @@ internal static class JsonUpdates
                 return Reply.Nil;
             }
 
-            ReplyFormats.Write(key, element, format, writer);
+            ReplyFormats.Write(key, removals.RestOf(key, element), format, writer);
             editor.Remove(key, element);
             return Reply.Written;
-        });
+        }, removals);
     }
 
     public static Reply Trim(in CommandCall call)
     {
         (long start, long stop) = (IntegerAt(call, 3), IntegerAt(call, 4));
+        (long From, long To) kept(long count)
+        {
+            long from = Math.Clamp(start < 0 ? start + count : start, 0, count);
+            return (from, Math.Max(from, Math.Min(Normalize(stop, count) + 1, count)));
+        }
+
+        var removals = new NestedRemovals((index, count) => index < kept(count).From || index >= kept(count).To);
         return ForEach(call, PathAt(call, 2), JsonType.Array, "json.arrtrim", (editor, key, node) =>
         {
             var array = new JsonArray(key, node);
-            long from = Math.Clamp(start < 0 ? start + array.Count : start, 0, array.Count);
-            long to = Math.Max(from, Math.Min(Normalize(stop, array.Count) + 1, array.Count));
+            (long from, long to) = kept(array.Count);
             (JsonNode? first, JsonNode? beforeKept) = (array.At(key, 0), array.At(key, from - 1));
             editor.RemoveElements(key, array, array.At(key, to), array.At(key, array.Count - 1));
             editor.RemoveElements(key, array, first, beforeKept);
             return Reply.Integer(to - from);
-        });
+        }, removals);
     }
 
     public static Reply Increment(in CommandCall call) => Calculate(call, "json.numincrby", static (left, right) => left + right, isIncrement: true);
@@ -115,12 +122,11 @@ internal static class JsonUpdates
         });
 
     /// <summary>Updates all matches of a type. A JSONPath gets a reply for each match, and a legacy path that of the last update.</summary>
-    private static Reply ForEach(in CommandCall call, JsonPath path, JsonType type, string eventName, Update update)
+    private static Reply ForEach(in CommandCall call, JsonPath path, JsonType type, string eventName, Update update, NestedRemovals? removals = null)
     {
         JsonNode root = JsonKey.Open(call, 1, out Key key) ?? throw NoKey();
-        var matches = WriteTargets.Distinct(key, path, root);
-        bool isNested = type == JsonType.Array && matches.IsNested;
-        var editor = new JsonEditor(call.Keyspace, maySlice: !isNested);
+        using var matches = WriteTargets.Distinct(key, path, root);
+        var editor = new JsonEditor(call.Keyspace);
         RespWriter writer = call.Writer;
         (int mark, long count) = (writer.Length, 0);
         void answer(Key key, JsonNode node, Update run)
@@ -137,18 +143,27 @@ internal static class JsonUpdates
             }
         }
 
-        if (isNested)
+        if (removals is null || !matches.IsNested)
         {
-            List<JsonNode> nodes = matches.ToList(key);
+            matches.ForEach(key, editor, (key, node) => answer(key, node, update));
+        }
+        else if (call.Keyspace.IsSliced)
+        {
+            removals.Matches = matches.Contains;
+            matches.ForEach(key, editor, (key, node) =>
+            {
+                editor.SkipsWrites = node.Type == type && removals.Contain(key, node);
+                answer(key, node, update);
+            });
+        }
+        else
+        {
+            List<JsonNode> nodes = matches.ToList(key, editor);
             Update replay = UpdateInnerFirst(editor, key, nodes.Where(node => node.Type == type), update, writer);
             foreach (JsonNode node in nodes)
             {
                 answer(key, node, replay);
             }
-        }
-        else
-        {
-            matches.ForEach(key, editor, (key, node) => answer(key, node, update));
         }
 
         JsonWrites.Notify(call, editor.HasWritten, eventName, key);
@@ -191,7 +206,8 @@ internal static class JsonUpdates
         JsonNode? last = null;
         var text = new JsonText();
         text.Begin(JsonType.Array);
-        WriteTargets.Distinct(key, path, root).ForEach(key, editor, (key, node) =>
+        using var matches = WriteTargets.Distinct(key, path, root);
+        matches.ForEach(key, editor, (key, node) =>
         {
             JsonNode result = node.IsNumber ? last = JsonNode.Literal(apply(key, node).Pack()) : JsonNode.Literal(new[] { (byte)JsonType.Null });
             count++;

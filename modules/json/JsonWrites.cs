@@ -95,20 +95,10 @@ internal static class JsonWrites
         JsonPath path = PathAt(call, 2);
         ReadOnlyMemory<byte> patch = JsonParser.Parse(call.Args[3]);
         JsonNode? root = JsonKey.Open(call, 1, out Key key);
-        var matches = WriteTargets.Distinct(key, path, root);
-        var editor = new JsonEditor(call.Keyspace, maySlice: !matches.IsNested);
-        if (matches.IsNested)
-        {
-            // Inner values first. The patch of an outer one then has to see what has become of them.
-            foreach (JsonNode node in matches.ToList(key).OrderByDescending(static node => node.Depth))
-            {
-                MergePatch.Apply(editor, key, node.Refreshed(), patch);
-            }
-        }
-        else
-        {
-            matches.ForEach(key, editor, (key, node) => MergePatch.Apply(editor, key, node, patch));
-        }
+        using var matches = WriteTargets.Distinct(key, path, root);
+        var editor = new JsonEditor(call.Keyspace);
+        matches.ForEach(
+            key, editor, matches.IsNested ? new NestedMerge(editor, matches.Contains, patch).Apply : (key, node) => MergePatch.Apply(editor, key, node, patch));
 
         bool isNull = Packed.TypeOf(patch.Span) == JsonType.Null;
         bool isDone = matches.Count > 0 || (isNull && root is not null) || Add(editor, key, root, path, MergePatch.WithoutNulls(patch));
@@ -122,7 +112,7 @@ internal static class JsonWrites
         JsonPath path = PathAt(call, 2);
         var editor = new JsonEditor(call.Keyspace);
         JsonNode? root = JsonKey.Open(call, 1, out Key key);
-        var matches = WriteTargets.Outermost(key, path, root);
+        using var matches = WriteTargets.Outermost(key, path, root);
         matches.ForEach(key, editor, editor.Remove);
         Notify(call, editor.HasWritten, "json.del", key);
         return Reply.Integer(matches.Count);
@@ -135,7 +125,8 @@ internal static class JsonWrites
         JsonNode root = JsonKey.Open(call, 1, out Key key) ?? throw NoKey();
         var editor = new JsonEditor(call.Keyspace);
         long cleared = 0;
-        WriteTargets.Outermost(key, path, root).ForEach(key, editor, (key, node) =>
+        using var matches = WriteTargets.Outermost(key, path, root);
+        matches.ForEach(key, editor, (key, node) =>
         {
             if (node.IsNumber && node.Number(key).Float != 0)
             {
@@ -169,7 +160,7 @@ internal static class JsonWrites
 
         // A document that is replaced in any case need not be read.
         JsonNode? root = path.IsRoot && mayAdd && mayReplace ? null : JsonNode.RootOf(key);
-        var matches = WriteTargets.Outermost(key, path, root);
+        using var matches = WriteTargets.Outermost(key, path, root);
         if (mayReplace)
         {
             matches.ForEach(key, editor, (key, node) => editor.Replace(key, node, value));

@@ -7,14 +7,16 @@ using Marekvs.Modules.Json.Values;
 namespace Marekvs.Modules.Json;
 
 /// <summary>The matches that a write applies to, each location once.</summary>
-internal sealed class WriteTargets
+internal sealed class WriteTargets : IDisposable
 {
     private readonly MatchList _matches;
+    private NodeSet? _seen;
 
     private WriteTargets(Key key, JsonPath path, JsonNode? root, bool skipsInner)
     {
         MatchList all = root is null ? MatchList.None : path.Select(key, root);
-        _matches = all.Count < 2 || path.IsDisjoint ? all : new MatchList(key, (key, visit) => VisitDistinct(key, all, skipsInner, visit));
+        MatchList distinct = all.Count < 2 || path.IsDisjoint ? all : new MatchList(key, (key, visit) => VisitDistinct(key, all, skipsInner, visit));
+        _matches = distinct.Count == all.Count ? all : distinct;
     }
 
     public int Count => _matches.Count;
@@ -27,6 +29,9 @@ internal sealed class WriteTargets
     /// <summary>Without those inside another one. For writes that replace or remove what a value contains.</summary>
     public static WriteTargets Outermost(Key key, JsonPath path, JsonNode? root) => new(key, path, root, skipsInner: true);
 
+    /// <summary>Whether a value is a match. Only for those that are <see cref="IsNested"/>.</summary>
+    public bool Contains(JsonNode node) => _seen!.Contains(node);
+
     /// <summary>Writes each. If they exceed the working memory, the command moves into slices, where writes do not disturb the search.</summary>
     public void ForEach(Key key, JsonEditor editor, MatchVisitor write)
     {
@@ -36,21 +41,21 @@ internal sealed class WriteTargets
             return;
         }
 
-        if (editor.MaySlice && key.Call.TryRunInSlices())
-        {
-            // This error is never sent.
-            throw new JsonCommandException("ERR the command runs again in slices");
-        }
-
-        foreach (JsonNode node in ToList(key))
+        foreach (JsonNode node in ToList(key, editor))
         {
             write(key, node);
         }
     }
 
-    /// <summary>Holds them all, however many.</summary>
-    public List<JsonNode> ToList(Key key)
+    /// <summary>Holds them all, unless they exceed the working memory and the command can move into slices.</summary>
+    public List<JsonNode> ToList(Key key, JsonEditor editor)
     {
+        if (!_matches.IsHeld && editor.MaySlice && key.Call.TryRunInSlices())
+        {
+            // This error is never sent.
+            throw new JsonCommandException("ERR the command runs again in slices");
+        }
+
         List<JsonNode> nodes = [];
         long bytes = 0;
         _matches.ForEach(key, (_, node) =>
@@ -66,19 +71,31 @@ internal sealed class WriteTargets
         return nodes;
     }
 
+    public void Dispose() => _seen?.Dispose();
+
     /// <remarks>A path matches a value before any inside it.</remarks>
     private void VisitDistinct(Key key, MatchList all, bool skipsInner, MatchVisitor visit)
     {
-        using var seen = new ScratchMap(key.Call.WorkingBytes / 2, key.Call.CreateScratchFile);
-        bool isInner(JsonNode node) => node.Parent is { } parent && (seen.Find(parent.PrefixHash.ToByteArray()) is not null || isInner(parent));
-        all.ForEach(key, (key, node) =>
+        var seen = new NodeSet(key.Call);
+        try
         {
-            bool isInside = isInner(node);
-            IsNested |= isInside;
-            if (!(isInside && skipsInner) && seen.Put(node.PrefixHash.ToByteArray(), []))
+            all.ForEach(key, (key, node) =>
             {
-                visit(key, node);
+                bool isInside = (skipsInner || !IsNested) && seen.ContainsAncestorOf(node);
+                IsNested |= isInside;
+                if (!(isInside && skipsInner) && seen.Add(node))
+                {
+                    visit(key, node);
+                }
+            });
+            _seen ??= seen;
+        }
+        finally
+        {
+            if (_seen != seen)
+            {
+                seen.Dispose();
             }
-        });
+        }
     }
 }

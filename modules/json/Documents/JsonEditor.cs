@@ -23,6 +23,9 @@ internal sealed class JsonEditor(KeyspaceCall? keyspace, bool maySlice = true)
 
     public bool HasWritten { get; private set; }
 
+    /// <summary>Whether operations do nothing, because the command also removes the value that they are in.</summary>
+    public bool SkipsWrites { get; set; }
+
     /// <summary>Creates or replaces the document. The key keeps its time to live.</summary>
     public void SetRoot(Key key, ReadOnlyMemory<byte> value)
     {
@@ -250,6 +253,6 @@ internal sealed class JsonEditor(KeyspaceCall? keyspace, bool maySlice = true)
     private bool Charge(int bytes)
     {
         HasWritten = true;
-        return keyspace is null || !maySlice || _meter.TryAdd(bytes);
+        return !SkipsWrites && (keyspace is null || !maySlice || _meter.TryAdd(bytes));
     }
 }

@@ -25,6 +25,9 @@ public sealed class LargeDocumentTests
     [DataRow("SET k $..o 1", "ARRPOP k map.*.a")]
     [DataRow("MERGE k $.map.* '{\"s\":null}'", "TOGGLE k $..b")]
     [DataRow("MERGE k $..o '{\"x\":1}'", "ARRPOP k $.map..* 0")]
+    [DataRow("ARRAPPEND k $.map[?(@.n<90)]..* [7,[8]]", "ARRPOP k $.map[?(@.n<90)]..* -1", "ARRTRIM k $.map[?(@.n<90)]..* 1 1")]
+    [DataRow("MERGE k $.map..* '{\"b\":null,\"x\":1,\"o\":{\"y\":2,\"b\":{\"z\":null},\"x\":{\"q\":3},\"o\":{\"y\":null,\"o\":4}}}'")]
+    [DataRow("MERGE k $..o '{\"o\":null,\"p\":{}}'", "MERGE k $.map.*..* null")]
     [DataRow("MSET k $.map.*.n {} k $.map.m5.n.x 1")]
     public async Task Commands_WithASmallBudget_MatchThoseWithALargeOne(params string[] commands)
     {
