@@ -41,6 +41,7 @@ internal sealed class MembershipProtocol
     private readonly RegionAgreement _regions;
     private readonly RemovedMembers _removed;
     private readonly ViewBuilder _views;
+    private readonly IncompatibilityLog _incompatibilities;
     private readonly NumberClaims _claims;
     private readonly Admission _admission;
     private readonly RecordWriter _writer = new(DatagramSeal.DatagramBytesMax);
@@ -79,6 +80,7 @@ internal sealed class MembershipProtocol
         _contacts = new Contacts(options.Seeds, remembered, random);
         _regions = new RegionAgreement(options, _map, _unmet, logger);
         _removed = new RemovedMembers(options, identity, _map, _liveness, _unmet, logger, now);
+        _incompatibilities = new IncompatibilityLog(logger);
         _views = new ViewBuilder(options.ClusterName, options.Replicas, _regions, _removed);
         _claims = new NumberClaims(options.Number, new ProcessAge((ulong)now, options.Nonce));
         _admission = new Admission(options, identity, _map, logger, now);
@@ -213,6 +215,7 @@ internal sealed class MembershipProtocol
 
         Self.Heartbeat++;
         CheckLiveness(now);
+        _incompatibilities.Check(View, now);
         Forget(now);
         _regions.Tick();
         PublishCandidacy(now);

@@ -26,6 +26,18 @@ public sealed class MembershipTests
     }
 
     [TestMethod]
+    public void Member_WithOtherRecordKinds_IsLoggedOnce_OnBothSides()
+    {
+        var cluster = new SimulatedCluster(seed: 1);
+        cluster.Form(2);
+
+        cluster.Node(2).Protocol.Publish(MemberKey.Fingerprint, [1, 2, 3, 4, 5, 6, 7, 8], cluster.Now);
+        cluster.Run(60_000);
+
+        Assert.IsTrue(cluster.Nodes.All(node => node.Log.Text.AsSpan().Count("exchanges no data") == 1));
+    }
+
+    [TestMethod]
     [DataRow(3)]
     [DataRow(10)]
     [DataRow(50)]
