@@ -1,5 +1,4 @@
 using System.Globalization;
-using Marekvs.Abstractions;
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Hosting;
 using Marekvs.Abstractions.Resp;
@@ -14,9 +13,6 @@ namespace Marekvs.Modules.Search.Commands;
 /// <summary>The commands that create, describe and drop indexes.</summary>
 internal sealed class IndexCommands(IndexCatalog catalog, IndexAccess access, Coordinator coordinator, Cursors cursors, INodeCommands commands)
 {
-    private const int KeysPerDelete = 64;
-    private const int KeysPerRound = 2048;
-
     /// <summary>Acknowledges a change of the catalog once the connected nodes have it.</summary>
     public static Reply Shared(in CommandCall call, Task change)
     {
@@ -72,20 +68,21 @@ internal sealed class IndexCommands(IndexCatalog catalog, IndexAccess access, Co
     /// <summary>The index goes last, so a drop that was interrupted can be repeated.</summary>
     public async Task DropWithDocumentsAsync(IndexDefinition index, CancellationToken cancellation)
     {
-        for (long deleted = 1, keys = KeysPerDelete; deleted > 0;)
+        await DocumentPurge.RunAsync(ListAsync, DeleteAsync);
+        await catalog.Drop(index);
+
+        async Task<List<string>> ListAsync(long limit)
         {
-            deleted = 0;
-            string count = Math.Min(keys, catalog.Current.Settings.SearchResultsMax).ToString(CultureInfo.InvariantCulture);
+            string count = Math.Min(limit, catalog.Current.Settings.SearchResultsMax).ToString(CultureInfo.InvariantCulture);
             List<Row> rows = await coordinator.ListAsync(RequestKind.Search, index, [index.Name, "*", "NOCONTENT", "LIMIT", "0", count, "TIMEOUT", "0"], cancellation);
-            keys = Math.Clamp((long)Limits.ScanBatchBytes * rows.Count / (1 + rows.Sum(static row => (long)row.Key.Length)), 1, KeysPerRound);
-            foreach (Row[] some in rows.Chunk(KeysPerDelete))
-            {
-                RespValue reply = await commands.RunAsync(database: 0, ["DEL".ToBytes(), .. some.Select(static row => row.Key.ToBytes())]);
-                deleted += reply.IsError ? throw new QueryException(reply.Text!) : reply.Number;
-            }
+            return rows.ConvertAll(static row => row.Key);
         }
 
-        await catalog.Drop(index);
+        async Task<long> DeleteAsync(string[] keys)
+        {
+            RespValue reply = await commands.RunAsync(database: 0, ["DEL".ToBytes(), .. keys.Select(static key => key.ToBytes())]);
+            return reply.IsError ? throw new QueryException(reply.Text!) : reply.Number;
+        }
     }
 
     public Reply Info(in CommandCall call)
