@@ -26,6 +26,7 @@ internal static class IdleEntries
 
                 // Stamps keep the order of deliveries within one millisecond.
                 stream.Key.RenewDot();
+                answer.CountNames(call, group.Name.Length + Math.Max(consumer.Name.Length, next.OwnerBytes));
             }
         }
     }
@@ -47,7 +48,8 @@ internal static class IdleEntries
             }
 
             var candidate = new Candidate(
-                pending, value.Dot.Stamp.Value, StreamRecords.PendingId(walk.Element), StreamRecords.PendingOrigin(walk.Element));
+                pending, value.Dot.Stamp.Value, StreamRecords.PendingId(walk.Element), StreamRecords.PendingOrigin(walk.Element),
+                PendingEntry.ConsumerIn(value.Payload).Length);
             idle.Enqueue(candidate, candidate);
             if ((idle.Count - SpareCandidates) / 2 > wanted)
             {
@@ -74,7 +76,7 @@ internal static class IdleEntries
         idle.EnqueueRange(kept);
     }
 
-    private readonly record struct Candidate(PendingEntry Pending, ulong Stamp, StreamId Id, uint Origin) : IComparable<Candidate>
+    private readonly record struct Candidate(PendingEntry Pending, ulong Stamp, StreamId Id, uint Origin, int OwnerBytes) : IComparable<Candidate>
     {
         public int CompareTo(Candidate other) =>
             (Pending.DeliveredAt, Stamp, Id).CompareTo((other.Pending.DeliveredAt, other.Stamp, other.Id));

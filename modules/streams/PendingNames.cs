@@ -12,7 +12,10 @@ internal static class PendingNames
 
     /// <summary>How many records with names of this length a command may change in memory.</summary>
     internal static long RecordsMax(KeyspaceCall call, long nameBytes) =>
-        nameBytes <= Limits.PendingNameBytes ? long.MaxValue : Math.Max(1, call.WorkingBytes / (Copies * nameBytes));
+        CostOf(nameBytes) is > 0 and long cost ? Math.Max(1, call.WorkingBytes / cost) : long.MaxValue;
+
+    /// <summary>The memory that long names take in one changed record.</summary>
+    internal static long CostOf(long nameBytes) => nameBytes <= Limits.PendingNameBytes ? 0 : Copies * nameBytes;
 
     /// <returns>True if the handler must return at once, to run in slices.</returns>
     internal static bool TryDefer(KeyspaceCall call, int records, long nameBytes) => records > RecordsMax(call, nameBytes) && call.TryRunInSlices();

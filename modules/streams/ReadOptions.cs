@@ -1,4 +1,5 @@
 using System.Text;
+using Marekvs.Abstractions;
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Resp;
 
@@ -36,6 +37,17 @@ internal struct ReadOptions
     internal int FirstKey { get; private set; }
 
     internal int Streams { get; private set; }
+
+    internal readonly bool RepeatsKey(CommandArgs args)
+    {
+        var keys = new HashSet<byte[]>(BytesComparer.Instance);
+        for (int i = 0; i < Streams; i++)
+        {
+            keys.Add(args[FirstKey + i].ToArray());
+        }
+
+        return keys.Count < Streams;
+    }
 
     /// <summary>Finds the keys, for the rows.</summary>
     internal static bool TryFindKeys(CommandArgs args, List<int> keys)

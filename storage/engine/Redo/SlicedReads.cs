@@ -48,7 +48,11 @@ internal abstract class SlicedReads(SliceServices services, SliceRunner slices, 
     public Key OpenStored(byte[] stored)
     {
         ReadOnlySpan<byte> name = StoredName.ForClients(stored);
-        var handle = new SlicedKey(stored, slices.Ticket.Reservation!.Includes(name));
+        ushort partition = KeyspaceData.PartitionOf(stored);
+        var handle = new SlicedKey(stored, slices.Ticket.Reservation!.Includes(name))
+        {
+            Applied = IsAlone || !Services.Context.Presence.IsHere(partition) ? null : Services.Context.Applied.In(partition),
+        };
         slices.Read(handle.Name, (call, live) => (handle.Type, handle.Deadline, handle.IsLarge, handle.AverageBytes) =
             (live.Type, live.Deadline, live.IsLarge, AverageBytesOf(call, EngineCall.Find(live))));
         return new Key(this, name, handle);
@@ -78,7 +82,9 @@ internal abstract class SlicedReads(SliceServices services, SliceRunner slices, 
 
     public override long CountOf(Key key, RecordKind kind) => Read(key, (_, live) => live.CountOf(kind));
 
-    public override bool HasAllUpTo(Key key, Dot dot) => !key.Exists || Read(key, (_, live) => live.HasAllUpTo(dot));
+    /// <remarks>What has arrived since the key was opened does not count: a cursor may have passed its place.</remarks>
+    public override bool HasAllUpTo(Key key, Dot dot) =>
+        !key.Exists || ((dot.Origin == Origin || HandleOf(key).Applied?.Covers(dot) != false) && Read(key, (_, live) => live.HasAllUpTo(dot)));
 
     public override long MemoryBytes(Key key) => Read(key, static (call, live) => call.MemoryBytes(live));
 
@@ -122,6 +128,11 @@ internal abstract class SlicedReads(SliceServices services, SliceRunner slices, 
         CountOf(key, kind) is > 0 and long count && ScanAt(key, kind, random.NextInt64(count)) is var walk && walk.MoveNext() ? walk : null;
 
     public override bool TryStream(Key key, RecordKind kind, ElementRange range, ElementAnswer answer, bool mayFollow) => false;
+
+    /// <summary>Does nothing: to wait, the command has to run again as an ordinary call.</summary>
+    public override void AwaitTime(long milliseconds)
+    {
+    }
 
     public override void AwaitArrivals() => throw Unsupported();
 
@@ -177,6 +188,8 @@ internal abstract class SlicedReads(SliceServices services, SliceRunner slices, 
         public byte[] Name => name;
 
         public bool IsReserved => isReserved;
+
+        public VersionVector? Applied { get; init; }
 
         public KeyType? Type { get; set; }
 

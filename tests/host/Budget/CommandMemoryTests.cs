@@ -30,9 +30,6 @@ public sealed class CommandMemoryTests
     {
         // A script or transaction holds all that it changes.
         ["EVAL \"return redis.call('SUNIONSTORE', 'new', 'set')\" 0"] = "large",
-
-        // Each delivered entry gets a copy of the consumer's long name.
-        ["XREADGROUP GROUP group1 #0 STREAMS stream >"] = "many",
     };
 
     /// <summary>Commands and containers that never look at stored data. SHUTDOWN writes what SAVE does, and leaves no node to measure.</summary>
