@@ -8,6 +8,8 @@ namespace Marekvs.Modules.Zsets;
 /// <summary>ZADD, ZINCRBY, ZREM, ZSCORE, ZMSCORE, ZCARD.</summary>
 internal static class ZsetMembers
 {
+    private const int ShortNameBytes = 256;
+
     internal static Reply Add(in CommandCall call) => Add(call, increments: false);
 
     internal static Reply Increment(in CommandCall call) => Add(call, increments: true);
@@ -125,7 +127,7 @@ internal static class ZsetMembers
     internal static Reply Add(
         in CommandCall call, Zset zset, AddOptions options, double[] scores, int member, int apart)
     {
-        if (NeedsSlices(call, scores.Length, member, apart) && call.Keyspace.TryRunInSlices())
+        if (NeedsSlices(call, zset.Key, scores.Length, member, apart) && call.Keyspace.TryRunInSlices())
         {
             return Reply.None;
         }
@@ -157,14 +159,16 @@ internal static class ZsetMembers
     }
 
     /// <summary>A member is stored twice, and one call also holds it in its undo steps and its journal entry.</summary>
-    private static bool NeedsSlices(in CommandCall call, int count, int member, int apart)
+    private static bool NeedsSlices(in CommandCall call, Key key, int count, int member, int apart)
     {
         if (count == 1)
         {
             return false;
         }
 
-        long bytes = 0;
+        // In a cluster, overwriting a counter leaves a reset with the key's name.
+        long nameBytes = (long)count * Math.Max(0, key.Name.Length - ShortNameBytes);
+        long bytes = nameBytes > call.Keyspace.WorkingBytes && call.Keyspace.IsCostlyToDiscard(key) ? nameBytes : 0;
         for (int i = 0; i < count; i++)
         {
             bytes += call.Args[member + (apart * i)].Length;

@@ -51,7 +51,7 @@ internal readonly ref struct CommandWork(CommandSpec command, CommandArgs args) 
     {
         call.BeginCommand(command, _args);
         call.Slicing = command.Slicing;
-        Reply reply = command.Run(new CommandCall(command, _args, call, writer, session, retry));
+        Reply reply = ResetsTooMuch(call) && call.TryRunInSlices() ? Reply.None : command.Run(new CommandCall(command, _args, call, writer, session, retry));
         if (call.Slicing == Slicing.Elements && call.Needs.IsOfStore && call.Direct.HasLoadedTooMuch(command, _args))
         {
             call.Needs.Clear();
@@ -87,4 +87,9 @@ internal readonly ref struct CommandWork(CommandSpec command, CommandArgs args) 
             session.Track(command, _args);
         }
     }
+
+    /// <summary>Whether the elements that it names may be counters whose resets, each with the key's name, exceed the working memory.</summary>
+    private bool ResetsTooMuch(EngineCall call) =>
+        call.Slicing == Slicing.Elements && _args[command.Keys.First] is var name && LargeKeyLimits.ResetNameCost(name) is > 0 and int cost &&
+        (long)cost * _args.Count > call.WorkingBytes && call.Holds(name) && EngineCall.Find(call.Open(name)) is { } entry && call.ResetBytesOf(entry) > 0;
 }

@@ -232,7 +232,8 @@ internal sealed class ChunkJoins(
     }
 
     private bool MayNeedSteps(ushort partition, in KeyChunk chunk) =>
-        Find(partition, chunk.Name)?.Elements is { IsPaged: false } elements && elements.Tree.Count > data.ResidentElementsMax &&
+        Find(partition, chunk.Name) is { Elements: { } elements } entry &&
+        ((!elements.IsPaged && elements.Tree.Count > data.ResidentElementsMax) || (elements.HasCounters && LargeKeyLimits.ResetNameCost(entry.Name) > 0)) &&
         (chunk.IsLast || !KeyRange.IsOneRecord(chunk.From.ToArray(), chunk.To.ToArray()));
 
     /// <summary>Whether the peer has sent all of a value that is paged here. Replacing or deleting ours does not need its bytes.</summary>
@@ -412,7 +413,7 @@ internal sealed class ChunkJoins(
         byte[] from = chunk.From.ToArray();
         byte[]? to = chunk.IsLast ? null : chunk.To.ToArray();
         byte[]? next = to;
-        List<StoredElement> mine = entry is null ? Nothing : _ranges.Read(entry, from, to, StepBytes(entry), out next);
+        List<StoredElement> mine = entry is null ? Nothing : _ranges.ReadToRemove(entry, from, to, StepBytes(entry), out next);
         if (next == to)
         {
             return TryJoin(partition, chunk, entry, mine, theirs);

@@ -123,7 +123,7 @@ internal sealed class DeleteSweep(
             settled.Raise(origin, Stamp.Min(applied, scan.Delete[origin]));
         }
 
-        List<StoredElement> records = _ranges.Read(entry, from, to: null, StepBytes, out byte[]? next);
+        List<StoredElement> records = _ranges.ReadToRemove(entry, from, to: null, StepBytes, out byte[]? next);
         ILookup<bool, StoredElement> isCovered = records.Where(record => !_ranges.IsOther(record.Suffix)).ToLookup(record => record.State.Cleared(settled).IsEmpty);
         try
         {

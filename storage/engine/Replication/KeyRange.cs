@@ -27,6 +27,13 @@ internal sealed class KeyRange(KeyspaceData data, ColdReader reader)
         return Take(records, bytesMax, to, out next);
     }
 
+    /// <summary>The same for records that may be removed: the reset of a counter also takes a copy of the key's name.</summary>
+    public List<StoredElement> ReadToRemove(KeyEntry entry, byte[] from, byte[]? to, long bytesMax, out byte[]? next)
+    {
+        using IEnumerator<StoredElement> records = From(entry, from, to).TakeWhile(record => IsBefore(record.Suffix, to)).GetEnumerator();
+        return Take(records, bytesMax, to, out next, LargeKeyLimits.ResetNameCost(entry.Name));
+    }
+
     /// <summary>Reads elements from the store alone, which needs no lock.</summary>
     public IEnumerator<StoredElement> WalkStored(ElementPageRequest request) =>
         Walk(at => reader.ReadFrom(request.Entry, at), request.Bound, request.End);
@@ -54,11 +61,11 @@ internal sealed class KeyRange(KeyspaceData data, ColdReader reader)
     /// <summary>The elements of a collection, which must not change meanwhile. A given range stands in for the store.</summary>
     public IEnumerable<StoredElement> ElementsOf(KeyEntry entry, StoredRange? rows = null) => ElementsIn(entry, entry.Elements!, [], to: null, rows);
 
-    private static List<StoredElement> Take(IEnumerator<StoredElement> records, long bytesMax, byte[]? to, out byte[]? next)
+    private static List<StoredElement> Take(IEnumerator<StoredElement> records, long bytesMax, byte[]? to, out byte[]? next, int counterCost = 0)
     {
         List<StoredElement> taken = [];
         next = to;
-        for (long bytes = 0; records.MoveNext(); bytes += CostOf(taken[^1]))
+        for (long bytes = 0; records.MoveNext(); bytes += CostOf(taken[^1]) + (taken[^1].State.HasCounter ? counterCost : 0))
         {
             if (bytes >= bytesMax)
             {

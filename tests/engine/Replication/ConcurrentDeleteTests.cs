@@ -105,6 +105,23 @@ public sealed class ConcurrentDeleteTests : IAsyncDisposable
     }
 
     [TestMethod]
+    public async Task BlindDelete_OfCountersUnderALongKeyName_StaysWithinTheBudget()
+    {
+        string key = new('x', 40_000);
+        Sites.Pull(B, A);
+        B.Connection.RunTransaction(Enumerable.Range(0, 400).Select(member => (string[])["ZINCRBY", key, "1", $"{member}"]));
+        BlindWriter.Run(A, owner: B, $"DEL {key}");
+        long peak = 0;
+        ((SortedStore)B.Store).AfterCommit = () => peak = Math.Max(peak, B.Keyspace.Data.Shards[0].ResidentBytes);
+
+        ApplyStream(B, A);
+
+        await B.Keyspace.CheckpointAsync();
+        Assert.AreEqual(":0\r\n", B.Run($"EXISTS {key}"));
+        Assert.IsLessThan(3 * Budget, peak);
+    }
+
+    [TestMethod]
     [DataRow("DEL", 1, "", true)]
     [DataRow("DEL", 80, "", false)]
     [DataRow("SET", 1, " v", false)]

@@ -88,6 +88,26 @@ public sealed class StoredResetTests : IAsyncDisposable
         Assert.AreEqual(Resp.Bulk("1") + ":1\r\n", B.Run("ZSCORE z 7000") + B.Run("ZCARD z"));
     }
 
+    [TestMethod]
+    [DataRow("DEL", "")]
+    [DataRow("ZREM", "")]
+    [DataRow("ZADD", "1")]
+    public async Task Resets_UnderALongKeyName_StayWithinTheBudget(string command, string score)
+    {
+        const int Count = 600;
+        string key = "{z}" + new string('x', 20_000);
+        await FillAsync(member => $"ZINCRBY {key} 10 {member}", Count);
+        Sites.Pull(B, A);
+        Sites.Of(A).Journal.Retain(0);
+
+        A.Run($"{command} {key} {string.Join(' ', Enumerable.Range(0, Count).Select(member => $"{score} {member}"))}");
+        await (command == "DEL" ? RepairAsync(B, A, sendsRemovals: false) : PullAsync(B, A));
+
+        await B.Keyspace.CheckpointAsync();
+        Assert.AreEqual(":0\r\n", B.Run($"ZCOUNT {key} 10 10"));
+        Assert.IsLessThan(3 * Budget, _peak);
+    }
+
     /// <summary>A comparison that has to start again sends all resets again.</summary>
     [TestMethod]
     [DataRow("DEL z", false)]
