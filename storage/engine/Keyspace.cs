@@ -935,7 +935,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         long started = _time.GetTimestamp();
         long replayed = from;
         _trims.Checkpoint = () => _rounds.Run(replayed);
-        new RangeJoins(_data, _context).Resume();
+        new RangeJoins(_data, _context).Resume(_store, _reader);
         _journal.Read(from, (entry, end) =>
         {
             _trims.BeforeReplay(entry);

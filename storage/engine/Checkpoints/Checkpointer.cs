@@ -213,6 +213,11 @@ internal sealed class Checkpointer
         _dirty.Clear();
         shard.DirtyRows.Clear(partition);
         _data.Resets.BeginSave(partition);
+        if (_data.RangeSweeps.HasIn(partition))
+        {
+            SweepProgress.Save(_data.RangeSweeps, partition, name => shard.Find(_data.HashOf(name), name), _batch);
+        }
+
         _data.WriteSlices(partition, _batch, _value);
         _data.Subscriptions?.Save(partition, _batch);
         _data.Partitions.IsQueued[partition] = false;

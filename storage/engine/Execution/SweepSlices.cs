@@ -15,6 +15,9 @@ internal sealed class SweepSlices(KeyspaceData data, ColdReader reader, ChangeCo
 
     private const int LengthMax = 256;
 
+    /// <summary>Looking up the element of an index entry in the store takes as long as scanning about so many.</summary>
+    private const int ScannedPerLookup = 4;
+
     // Reused, so that a sweep causes few collections. Methods of a list of these would also be compiled under the lock.
     private readonly StoredElement[] _records = new StoredElement[LengthMax];
     private readonly CallTicket _ticket = new();
@@ -78,6 +81,11 @@ internal sealed class SweepSlices(KeyspaceData data, ColdReader reader, ChangeCo
 
     private void Sweep(RangeSweep sweep, KeyEntry entry, Collection elements, List<(KeyEntry, byte[])> emptied)
     {
+        if (elements.IsPaged && sweep.Rest.From[0] != sweep.Kind.Tag && ScannedPerLookup * sweep.Remaining > elements.CountOf(sweep.Kind.Tag))
+        {
+            sweep.VisitAll();
+        }
+
         (byte[] from, byte[] to) = sweep.Rest;
         int count = Read(entry, from, to, out byte[]? next);
         bool isByIndex = from[0] != sweep.Kind.Tag;
@@ -113,10 +121,16 @@ internal sealed class SweepSlices(KeyspaceData data, ColdReader reader, ChangeCo
         else if (isByIndex && hidden is null && ((elements.HasCounters && !sweep.Tombstone.WithCounters) || entry.Doubt is not null))
         {
             // A concurrent increment moves an element in the index, and a doubted deadline takes it out.
-            sweep.Rest = ([sweep.Kind.Tag], [(byte)(sweep.Kind.Tag + 1)]);
+            sweep.VisitAll();
         }
         else
         {
+            if (elements.IsPaged && hidden is not null && from[0] != sweep.Tombstone.OrderTag)
+            {
+                // Walks need not read the deleted index rows.
+                elements.ResidentRanges.Add(sweep.Tombstone.From, sweep.Tombstone.To);
+            }
+
             elements.Hidden = hidden?.Without(sweep);
             data.RangeSweeps.Complete(sweep);
         }

@@ -1,4 +1,5 @@
 using Marekvs.Abstractions.Records;
+using Marekvs.Abstractions.Storage;
 using Marekvs.Storage.Engine.Causality;
 using Marekvs.Storage.Engine.Execution;
 using Marekvs.Storage.Engine.Resident;
@@ -9,11 +10,18 @@ namespace Marekvs.Storage.Engine.Replication;
 internal sealed class RangeJoins(KeyspaceData data, CausalContext context)
 {
     /// <summary>Resumes the sweeps that the last checkpoint lists as unfinished.</summary>
-    public void Resume()
+    public void Resume(IStore store, ColdReader reader)
     {
         foreach (PendingClear clear in context.Clears.Partitions.SelectMany(context.Clears.In).Where(static clear => clear.IsUnswept))
         {
-            data.RangeSweeps.Add(SweepOf(clear), entry: null);
+            RangeSweep sweep = SweepOf(clear);
+            sweep.Stored = SweepProgress.Load(store, sweep);
+            sweep.Remaining = sweep.Stored.Remaining;
+            KeyEntry entry = reader.Load(new ColdKey(data.HashOf(clear.Name), clear.Partition, clear.Name), sweep.Pins);
+            lock (data.ShardOf(clear.Partition).Lock)
+            {
+                Start(sweep, entry, sweep.Stored.Digest);
+            }
         }
     }
 
@@ -25,19 +33,11 @@ internal sealed class RangeJoins(KeyspaceData data, CausalContext context)
         RangeSweep sweep = SweepOf(clear);
         sweep.Tombstone.IsSwept = entry?.Elements is null;
         context.Clears.Add(clear);
-        if (entry?.Elements is not { } elements)
+        if (entry?.Elements is not null)
         {
-            return;
+            effects.NoteTrimmed(entry);
+            Start(sweep, entry, sweep.Tombstone.Digest);
         }
-
-        if (elements.DigestSum == sweep.Tombstone.Digest && entry.Doubt is null && HiddenRanges.TryAdd(elements, sweep) &&
-            elements.Hidden!.AreAllOf(elements, data.Types))
-        {
-            elements.Hidden = null;
-        }
-
-        effects.NoteTrimmed(entry);
-        data.RangeSweeps.Add(sweep, entry);
     }
 
     /// <summary>Applies tombstones to a joined record, which may have arrived after them or moved behind their sweep.</summary>
@@ -52,6 +52,18 @@ internal sealed class RangeJoins(KeyspaceData data, CausalContext context)
         }
 
         return state;
+    }
+
+    /// <summary>Starts a sweep. Its range is hidden if the collection has the digest for which its remaining elements are known.</summary>
+    private void Start(RangeSweep sweep, KeyEntry entry, ulong digest)
+    {
+        if (entry is { Elements: { } elements, Doubt: null } && elements.DigestSum == digest && HiddenRanges.TryAdd(elements, sweep) &&
+            elements.Hidden!.AreAllOf(elements, data.Types))
+        {
+            elements.Hidden = null;
+        }
+
+        data.RangeSweeps.Add(sweep, entry);
     }
 
     private RangeSweep SweepOf(PendingClear clear) => new(clear.Partition, clear.Name, clear.Range!, clear.Range!.KindIn(data.Types));

@@ -50,7 +50,7 @@ internal sealed class RangeSweeps
         return records;
     }
 
-    public void Add(RangeSweep sweep, KeyEntry? entry)
+    public void Add(RangeSweep sweep, KeyEntry entry)
     {
         sweep.Start(Sweeper, entry);
         lock (_lock)
@@ -109,6 +109,9 @@ internal sealed class RangeSweep(ushort partition, byte[] name, RangeTombstone t
     /// <summary>The elements left in the range; known only while it is among the <see cref="HiddenRanges"/>.</summary>
     public long Remaining { get; set; } = tombstone.Count;
 
+    /// <summary>As of the last checkpoint at which it was hidden. Only checkpoints and the start use it.</summary>
+    public SweepProgress? Stored { get; set; }
+
     /// <summary>Whether a checkpoint must pass the tombstone first. Replaying an earlier increment over a swept element would revive it
     /// without its base value, possibly outside the range.</summary>
     public bool NeedsCheckpoint { get; set; } = tombstone.WithCounters;
@@ -124,13 +127,10 @@ internal sealed class RangeSweep(ushort partition, byte[] name, RangeTombstone t
 
     public byte[]? Refusal { get; set; }
 
-    public void Start(IRangeSweeper sweeper, KeyEntry? entry)
+    public void Start(IRangeSweeper sweeper, KeyEntry entry)
     {
         _sweeper = sweeper;
-        if (entry is not null)
-        {
-            Pins.Pin(entry);
-        }
+        Pins.Pin(entry);
     }
 
     /// <summary>The rest of this sweep, for the key that its collection has moved to.</summary>
@@ -141,6 +141,9 @@ internal sealed class RangeSweep(ushort partition, byte[] name, RangeTombstone t
         NeedsCheckpoint = NeedsCheckpoint,
         Uncompacted = Uncompacted is null ? null : key,
     };
+
+    /// <summary>Continues with all elements in their own order, instead of the range of an index.</summary>
+    public void VisitAll() => Rest = ([kind.Tag], [(byte)(kind.Tag + 1)]);
 
     public StoredElement Apply(StoredElement record) =>
         record.Suffix[0] == kind.Tag && tombstone.TryRemove(kind, record.Suffix, record.State, out RecordState left) ? record with { State = left } : record;

@@ -46,6 +46,45 @@ public sealed class RangeTombstoneTests
         sites.AssertSame();
     }
 
+    [TestMethod]
+    [DataRow("RPUSH k e#", "LTRIM k 50 59", "LPUSH k #", "LLEN k", "LRANGE k 1 3")]
+    [DataRow("ZADD k # m#", "ZREMRANGEBYSCORE k 6 195", "ZADD k 0 #", "ZCARD k", "ZRANK k m198")]
+    public async Task Restart_DuringASweep_HidesTheRangeAgain(string fill, string trim, string add, string count, string read)
+    {
+        await using Sites sites = Filled(1, fill);
+        sites.A.Run(trim);
+        for (int round = 1; round <= 3; round++)
+        {
+            await sites.A.Keyspace.TickAsync();
+            sites.A.Run(add.Replace("#", $"stored{round}", StringComparison.Ordinal));
+            await sites.A.ReopenAsync();
+            await sites.A.Keyspace.TickAsync();
+            sites.A.Run(add.Replace("#", $"replayed{round}", StringComparison.Ordinal));
+            string shown = sites.A.Run(read);
+
+            await sites.A.CrashAsync();
+
+            Assert.AreEqual(Resp.Integer(10 + (2 * round)) + shown, sites.A.Run(count) + sites.A.Run(read));
+            Assert.IsFalse(SweepsOf(sites.A).IsEmpty, "a call has waited for the sweep");
+        }
+    }
+
+    [TestMethod]
+    [DataRow(190, true)]
+    [DataRow(20, false)]
+    public async Task Sweep_OfASortedSetOnDisk_ScansTheMembers_IfManyAreRemoved(int removed, bool scans)
+    {
+        await using Sites sites = Filled(1, "ZADD k # m#");
+        await sites.A.Keyspace.ReloadAsync();
+        sites.A.Run($"ZREMRANGEBYSCORE k 1 {removed}");
+        long lookups = ((SortedStore)sites.A.Store).Lookups;
+
+        SweepsOf(sites.A).FinishAll();
+
+        Assert.AreEqual(scans, ((SortedStore)sites.A.Store).Lookups - lookups < removed);
+        Assert.AreEqual(Resp.Integer(Elements - removed) + Resp.Bulks($"m{removed + 1}"), sites.A.Run("ZCARD k") + sites.A.Run("ZRANGE k 0 0"));
+    }
+
     /// <summary>Such a sweep leaves the leaves as they are, and compacts them at its end.</summary>
     [TestMethod]
     public async Task Sweep_OfMostOfASortedSet_GivesItsMemoryBack()
@@ -241,8 +280,9 @@ public sealed class RangeTombstoneTests
         var store = (SortedStore)sites.A.Store;
 
         store.ReadFailure = new Abstractions.Storage.StorageException("unreadable");
+        store.AfterScanOpened = () => throw store.ReadFailure;
         Assert.StartsWith("-TRYAGAIN", sites.A.Run("ZSCAN k 0"));
-        store.ReadFailure = null;
+        (store.ReadFailure, store.AfterScanOpened) = (null, null);
         await sites.A.ReopenAsync();
 
         Assert.AreEqual(Resp.Array(Resp.Bulk("0"), Resp.Bulks("m199", "199")), sites.A.Run("ZSCAN k 0"));
