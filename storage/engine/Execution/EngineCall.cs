@@ -816,7 +816,9 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
     {
         if (!IsAlone)
         {
-            return Seen(source) is { } renamed && _renames.TryRename(source, renamed, destination, Find(destination));
+            // Replicas sweep at their own pace, so their keys match only afterwards. Few survivors are copied instead.
+            bool isCopied = SeenUnswept(source) is { Elements.Hidden: not null, Value.IsVisible: false } && !IsLarge(source);
+            return !isCopied && Seen(source) is { } renamed && _renames.TryRename(source, renamed, destination, Find(destination));
         }
 
         bool isValue = SeenUnswept(source) is { } entry && _data.LargeKeys.IsMoved(entry.Value.Length, _data.Memory.BytesMax) && ValueMove.CanMove(_data, entry);
@@ -855,7 +857,7 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
 
     public override void Copy(Key source, Key destination)
     {
-        KeyEntry? from = Seen(source);
+        KeyEntry? from = SeenUnswept(source);
         Invariant.That(from is not null, "only an existing key can be copied");
         if (_paged.TryGetWhole(from, out RecordState value))
         {

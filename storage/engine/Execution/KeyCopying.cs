@@ -11,7 +11,7 @@ internal readonly struct KeyCopying(EngineCall call, ElementVerbs elements, KeyT
     {
         if (value.IsVisible)
         {
-            CopyRecord(source, value, destination, types.Single!.Kind, element: default);
+            CopyRecord(source, value.ToValue(), destination, types.Single!.Kind, element: default);
             return;
         }
 
@@ -31,42 +31,72 @@ internal readonly struct KeyCopying(EngineCall call, ElementVerbs elements, KeyT
 
     private void CopyElements(Key source, KeyEntry from, RecordKind kind, Key destination)
     {
+        if (from.Elements!.Hidden is { } hidden)
+        {
+            CopySurvivors(source, from, kind, hidden.AreScatteredIn(kind) ? kind.Index!.Kind : kind, destination);
+            return;
+        }
+
         RecordCursor walk = elements.ScanInserted(from, kind) ?? elements.Scan(from, kind, default, reverse: false);
         while (walk.MoveNext())
         {
-            CopyRecord(source, walk.State, destination, kind, walk.Element);
+            CopyRecord(source, walk.State.ToValue(), destination, kind, walk.Element);
         }
     }
 
-    private void CopyRecord(Key source, RecordState state, Key destination, RecordKind kind, ReadOnlySpan<byte> element)
+    /// <summary>Copies what a trim has left, in the order of its range. Their size is only estimated, so the call may have to wait for the
+    /// sweep after all, and can then run in slices.</summary>
+    private void CopySurvivors(Key source, KeyEntry from, RecordKind kind, RecordKind order, Key destination)
     {
-        if (state.Payload is not null && kind.Copy is { } copy)
+        long bytes = 0;
+        for (ElementCursor walk = source.Scan(order); walk.MoveNext();)
         {
-            copy(source, element, state.Visible, destination);
+            ReadOnlySpan<byte> element = order == kind ? walk.Element : walk.Element[kind.Index!.NameOffset!.Value..];
+            ElementValue value = walk.Value;
+            bool exists = order == kind || source.TryGet(kind, element, out value);
+            bytes += element.Length + value.Payload.Length;
+            if ((bytes > call.WorkingBytes || kind.InsertionOrderMax > 0) && call.Ranges.AwaitSweep(from))
+            {
+                return;
+            }
+
+            if (exists)
+            {
+                CopyRecord(source, value, destination, kind, element);
+            }
         }
-        else if (state.Payload is not null)
+    }
+
+    private void CopyRecord(Key source, scoped in ElementValue value, Key destination, RecordKind kind, ReadOnlySpan<byte> element)
+    {
+        bool hasPayload = !value.HasCounter || !value.Payload.IsEmpty;
+        if (hasPayload && kind.Copy is { } copy)
         {
-            call.Put(destination, kind, element, state.Visible, new PutOptions(state.Deadline));
+            copy(source, element, value.Payload, destination);
+        }
+        else if (hasPayload)
+        {
+            call.Put(destination, kind, element, value.Payload, new PutOptions(value.Deadline));
         }
 
-        if (!state.HasCounter)
+        if (!value.HasCounter)
         {
             return;
         }
 
-        call.Increment(destination, kind, element, state.CounterWorth);
-        if (state.Deadline == Cell.NoDeadline)
+        call.Increment(destination, kind, element, value.CounterWorth);
+        if (value.Deadline == Cell.NoDeadline)
         {
             return;
         }
 
         if (ReferenceEquals(kind, types.Single?.Kind))
         {
-            call.SetDeadline(destination, state.Deadline);
+            call.SetDeadline(destination, value.Deadline);
         }
         else
         {
-            call.SetElementDeadline(destination, kind, element, state.Deadline);
+            call.SetElementDeadline(destination, kind, element, value.Deadline);
         }
     }
 }

@@ -11,6 +11,9 @@ internal sealed class HiddenRanges(RangeSweep[] sweeps)
 
     public RangeSweep[] Sweeps => sweeps;
 
+    /// <summary>The hidden elements and index entries.</summary>
+    public long Records => sweeps.Sum(static sweep => sweep.Kind.Index is null ? sweep.Remaining : 2 * sweep.Remaining);
+
     /// <summary>Hides another range of a collection.</summary>
     /// <returns>False if it may share elements with a hidden one, or there are too many.</returns>
     public static bool TryAdd(Collection elements, RangeSweep added)

@@ -54,8 +54,13 @@ internal readonly struct LargeKeyLimits(int? records, int? sentWholeBytes = null
     public bool IsSentInParts(int valueBytes, long memoryMax) => sentWholeBytes is { } limit ? valueBytes > limit : IsMoved(valueBytes, memoryMax);
 
     /// <remarks>Peers see the slices one by one, so a cluster keeps larger commands in one entry if it has the memory.</remarks>
-    public bool IsLarge(Collection elements, bool isAlone, long memoryMax) => records is { } limit
-        ? elements.Counts.Total > limit
-        : Math.Max(elements.Counts.Total * RecordCost, elements.PayloadBytes) >
-            Math.Min(Limits.WorkingBytes(memoryMax), isAlone ? Limits.LargeKeyBytes : Limits.LargeKeyBytesInCluster);
+    public bool IsLarge(Collection elements, bool isAlone, long memoryMax)
+    {
+        long hidden = elements.Hidden?.Records ?? 0;
+        long count = elements.Counts.Total - hidden;
+        long bytes = hidden == 0 ? elements.PayloadBytes : elements.PayloadBytes / elements.Counts.Total * count;
+        return records is { } limit
+            ? count > limit
+            : Math.Max(count * RecordCost, bytes) > Math.Min(Limits.WorkingBytes(memoryMax), isAlone ? Limits.LargeKeyBytes : Limits.LargeKeyBytesInCluster);
+    }
 }

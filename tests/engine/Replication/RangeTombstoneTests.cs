@@ -85,6 +85,42 @@ public sealed class RangeTombstoneTests
         Assert.AreEqual(Resp.Integer(Elements - removed) + Resp.Bulks($"m{removed + 1}"), sites.A.Run("ZCARD k") + sites.A.Run("ZRANGE k 0 0"));
     }
 
+    [TestMethod]
+    [DataRow("RPUSH k e#", "LTRIM k 50 59", "LRANGE # 0 -1")]
+    [DataRow("XADD k # f v", "XTRIM k MAXLEN 10", "XRANGE # - +")]
+    [DataRow("ZADD k # m#", "ZREMRANGEBYSCORE k 6 195", "ZRANGE # 0 -1 WITHSCORES")]
+    public async Task CopyAndRename_OfFewSurvivors_DoNotWaitForTheSweep(string fill, string trim, string read)
+    {
+        await using Sites plain = Filled(1, fill);
+        await using var sites = new Sites(2, Settings with { LargeKeyRecords = 50 });
+        Enumerable.Range(1, Elements).ToList().ForEach(i => sites.A.Run(fill.Replace("#", $"{i}", StringComparison.Ordinal)));
+        sites.PullAll();
+        await sites.A.Keyspace.ReloadAsync();
+        plain.A.Run(trim);
+
+        sites.A.Connection.RunTransaction([trim.Split(' '), ["COPY", "k", "c"]]);
+        Assert.AreEqual(Resp.Ok, sites.A.Run("RENAME k r"));
+
+        Assert.IsFalse(SweepsOf(sites.A).IsEmpty, "a call has waited for the sweep");
+        sites.PullAll();
+        sites.AssertAll(plain.A.Run(read.Replace('#', 'k')), read.Replace('#', 'c'));
+        sites.AssertAll(plain.A.Run(read.Replace('#', 'k')), read.Replace('#', 'r'));
+        sites.AssertAll(Resp.Integer(0), "EXISTS k");
+        sites.AssertSame();
+    }
+
+    [TestMethod]
+    public async Task Copy_OfSurvivorsFarAboveTheAverageSize_WaitsForTheSweep()
+    {
+        await using Sites sites = Filled(1, "RPUSH k e#");
+        Enumerable.Range(0, 10).ToList().ForEach(_ => sites.A.Run($"RPUSH k {new string('x', 60_000)}"));
+        sites.A.Keyspace.MemoryMax = 2 * 1024 * 1024;
+        sites.A.Run("LTRIM k -10 -1");
+
+        Assert.AreEqual(Resp.Integer(1) + Resp.Integer(10), sites.A.Run("COPY k c") + sites.A.Run("LLEN c"));
+        Assert.IsTrue(SweepsOf(sites.A).IsEmpty);
+    }
+
     /// <summary>Such a sweep leaves the leaves as they are, and compacts them at its end.</summary>
     [TestMethod]
     public async Task Sweep_OfMostOfASortedSet_GivesItsMemoryBack()
@@ -131,6 +167,9 @@ public sealed class RangeTombstoneTests
             string[][] calls = [.. Enumerable.Range(0, random.Next(2) == 0 ? 1 : 4).Select(_ => draw())];
             string run(KeyspaceConnection client) => calls is [var only] ? client.RunArguments(only) : client.RunTransaction(calls);
             Assert.AreEqual(run(plain.A.Connection), run(sites.A.Connection), $"step {step}: {string.Join("; ", calls.Select(args => string.Join(' ', args)))}");
+
+            // A crash within a checkpoint is simulated after it, so its journal must stay.
+            Sites.Of(sites.A).Journal.Retain(0);
             unswept += SweepsOf(sites.A).IsEmpty ? 0 : 1;
             await (random.Next(100) switch
             {

@@ -74,10 +74,10 @@ public sealed class HeadMoveTests
     }
 
     [TestMethod]
-    [DataRow("RPUSH a #", "LTRIM a 90 -1; RENAME a b")]
-    [DataRow("RPUSH a #; RPUSH b x#", "LTRIM b 90 -1; LTRIM a 45 55; RENAME a b")]
-    [DataRow("ZINCRBY a # m#", "ZREMRANGEBYRANK a 0 90; RENAME a b; EXPIRE b 100")]
-    [DataRow("ZADD a # m#", "RENAME a b; ZREMRANGEBYRANK b 0 90; RENAME b a; ZADD b 5 m5")]
+    [DataRow("RPUSH a #", "LTRIM a 75 -1; RENAME a b")]
+    [DataRow("RPUSH a #; RPUSH b x#", "LTRIM b 90 -1; LTRIM a 35 60; RENAME a b")]
+    [DataRow("ZINCRBY a # m#", "ZREMRANGEBYRANK a 0 80; RENAME a b; EXPIRE b 100")]
+    [DataRow("ZADD a # m#", "RENAME a b; ZREMRANGEBYRANK b 0 80; RENAME b a; ZADD b 5 m5")]
     public async Task Rename_AfterATrim_DoesNotWaitForTheSweep(string fill, string lines)
     {
         foreach ((bool isTransaction, bool checkpoints) in new[] { (false, false), (false, true), (true, false), (true, true) })
