@@ -69,7 +69,7 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
     /// </summary>
     public List<TouchedKey> Changed { get; } = [];
 
-    /// <summary>The newest timestamp of the peer's stream entry that is being joined; zero for any other change.</summary>
+    /// <summary>The newest timestamp of the peer's stream entry that is being joined. Zero stands for a change made now.</summary>
     public Stamp Streamed { get; set; }
 
     /// <summary>The keys that have exchanged their collections or page rows, with the source's former digest seed.</summary>

@@ -70,7 +70,7 @@ internal sealed class FlushCommit(KeyspaceData data, CausalContext context, Chan
     [MethodImpl(MethodImplOptions.NoOptimization)]
     private bool CoversAll(ClearVector vector)
     {
-        Stamp common = CoveredThrough(context.Applied.Base, vector.Common);
+        Stamp common = SliceCoverage.CoveredThrough(context, context.Applied.Base, vector.Common);
         bool covers = true;
         for (ushort partition = 0; covers && partition < Limits.Partitions; partition++)
         {
@@ -87,7 +87,7 @@ internal sealed class FlushCommit(KeyspaceData data, CausalContext context, Chan
     {
         bool isWhole = true;
         bool[] isDropped = new bool[Limits.Partitions];
-        Stamp common = CoveredThrough(context.Applied.Base, vector.Common);
+        Stamp common = SliceCoverage.CoveredThrough(context, context.Applied.Base, vector.Common);
         for (ushort partition = 0; partition < Limits.Partitions; partition++)
         {
             isWhole &= isDropped[partition] = isOwn || IsCovered(space, partition, vector.In(partition), common);
@@ -123,19 +123,5 @@ internal sealed class FlushCommit(KeyspaceData data, CausalContext context, Chan
         IsCovered(partition, data.CountIn(space, partition), slice.WrittenThrough, slice.ChangedThrough, vector, common);
 
     private bool IsCovered(ushort partition, long keys, Stamp written, Stamp changed, VersionVector vector, Stamp common) =>
-        (keys == 0 && !data.Tombstones.HasIn(partition)) ||
-        (context.Presence.IsHeld(partition) && context.Applied.IsAttached(partition) && written <= vector[context.Origin] &&
-            changed <= (context.Applied.SeenIn(partition) is { } seen ? CoveredThrough(seen, vector) : common));
-
-    /// <summary>The timestamp up to which a flush covers all writes of other origins that this node has seen.</summary>
-    private Stamp CoveredThrough(VersionVector seen, VersionVector flush)
-    {
-        Stamp through = Stamp.Latest;
-        foreach ((Origin origin, Stamp stamp) in seen.Entries)
-        {
-            through = origin != context.Origin && stamp > flush[origin] ? Stamp.Min(through, flush[origin]) : through;
-        }
-
-        return through;
-    }
+        (keys == 0 && !data.Tombstones.HasIn(partition)) || SliceCoverage.IsCovered(context, partition, written, changed, vector, common);
 }

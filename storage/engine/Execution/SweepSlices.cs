@@ -189,6 +189,9 @@ internal sealed class SweepSlices(KeyspaceData data, ColdReader reader, ChangeCo
     private int Remove(RangeSweep sweep, KeyEntry entry, int count, List<(KeyEntry, byte[])> emptied)
     {
         (Collection elements, CallEffects effects, int removed) = (entry.Elements!, call.Effects, 0);
+
+        // Removals add no write, so they count as the oldest change: a later delete or flush can still cover the slice.
+        effects.Streamed = new Stamp(1);
         try
         {
             elements.Tree.DeferCompaction(sweep.Uncompacted is not null);

@@ -9,6 +9,9 @@ namespace Marekvs.Storage.Engine.Replication;
 /// <param name="delete">The vector of the delete.</param>
 internal sealed class DeleteScan(ElementPageRequest request, VersionVector delete)
 {
+    private readonly long _records = request.Elements.Counts.Total;
+    private readonly long _cost = LargeKeyLimits.CostOf(request.Elements);
+
     public KeyEntry Entry => request.Entry;
 
     public VersionVector Delete => delete;
@@ -18,6 +21,9 @@ internal sealed class DeleteScan(ElementPageRequest request, VersionVector delet
 
     /// <summary>The <see cref="Causality.OverwriteRecord"/> of a blind write, if it has to reset more counters than fit in memory.</summary>
     public byte[]? Overwrite { get; init; }
+
+    /// <summary>Whether it is known without reading that no stored element survives.</summary>
+    public bool CoversAll { get; init; }
 
     public bool IsRead { get; private set; }
 
@@ -35,6 +41,12 @@ internal sealed class DeleteScan(ElementPageRequest request, VersionVector delet
         if (IsResident || Overwrite is not null)
         {
             IsRead = true;
+            return;
+        }
+
+        if (CoversAll)
+        {
+            (IsRead, Survivors, Covered, CoveredBytes) = (true, new StoredRange(request, [], to: null), _records, _cost);
             return;
         }
 

@@ -1,6 +1,7 @@
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Crdt;
+using Marekvs.Abstractions.Records;
 using Marekvs.Abstractions.Storage;
 using Marekvs.Storage.Engine.Causality;
 using Marekvs.Storage.Engine.Execution;
@@ -331,9 +332,16 @@ internal sealed class EntryApplier(
             return false;
         }
 
-        Preload.NeedSurvivors(key, VectorOfDelete(record), sweeps ? record.Element.ToArray() : null);
+        VersionVector delete = VectorOfDelete(record);
+        Preload.NeedSurvivors(key, delete, sweeps ? record.Element.ToArray() : null, CoversAll(key, delete));
         return true;
     }
+
+    /// <summary>Whether a delete certainly leaves nothing of a collection. Counters and tombstones can outlive it.</summary>
+    private bool CoversAll(KeyEntry key, VersionVector delete) =>
+        key.Elements is { HasCounters: false } && !data.Tombstones.HasIn(key.Partition) && !data.Removals.MayHave(key.Hash) &&
+        data.Partitions.Find(StoredName.SpaceOf(key.Name), key.Partition) is { } slice &&
+        SliceCoverage.IsCovered(context, key.Partition, slice.WrittenThrough, slice.ChangedThrough, delete);
 
     private VersionVector VectorOfDelete(in JournalEntry.RecordEnumerator record) =>
         OverwriteRecord.Is(record.Tag, record.Element) && !OverwriteRecord.IsOfElements(record)

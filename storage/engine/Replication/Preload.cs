@@ -153,11 +153,12 @@ internal sealed class Preload(KeyspaceData data, ColdReader reader)
     /// <param name="entry">The key.</param>
     /// <param name="delete">The vector of the delete.</param>
     /// <param name="overwrite">See <see cref="DeleteScan.Overwrite"/>.</param>
-    public void NeedSurvivors(KeyEntry entry, VersionVector delete, byte[]? overwrite = null)
+    /// <param name="coversAll">See <see cref="DeleteScan.CoversAll"/>.</param>
+    public void NeedSurvivors(KeyEntry entry, VersionVector delete, byte[]? overwrite = null, bool coversAll = false)
     {
         if ((overwrite is not null || NeedsScan(entry)) && !_deletes.ContainsKey(entry))
         {
-            _deletes.Add(entry, new DeleteScan(PinRange(entry, from: [], to: null, bytesMax: 0), delete) { Overwrite = overwrite });
+            _deletes.Add(entry, new DeleteScan(PinRange(entry, from: [], to: null, bytesMax: 0), delete) { Overwrite = overwrite, CoversAll = coversAll });
         }
     }
 

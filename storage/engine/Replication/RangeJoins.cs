@@ -16,11 +16,11 @@ internal sealed class RangeJoins(KeyspaceData data, CausalContext context)
         {
             RangeSweep sweep = SweepOf(clear);
             sweep.Stored = SweepProgress.Load(store, sweep);
-            sweep.Remaining = sweep.Stored.Remaining;
+            (ulong digest, sweep.Remaining) = sweep.Stored.Value;
             KeyEntry entry = reader.Load(new ColdKey(data.HashOf(clear.Name), clear.Partition, clear.Name), sweep.Pins);
             lock (data.ShardOf(clear.Partition).Lock)
             {
-                Start(sweep, entry, sweep.Stored.Digest);
+                Start(sweep, entry, digest);
             }
         }
     }

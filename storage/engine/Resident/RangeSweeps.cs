@@ -109,8 +109,8 @@ internal sealed class RangeSweep(ushort partition, byte[] name, RangeTombstone t
     /// <summary>The elements left in the range; known only while it is among the <see cref="HiddenRanges"/>.</summary>
     public long Remaining { get; set; } = tombstone.Count;
 
-    /// <summary>As of the last checkpoint at which it was hidden. Only checkpoints and the start use it.</summary>
-    public SweepProgress? Stored { get; set; }
+    /// <summary>Its progress as of the last checkpoint at which it was hidden. Only checkpoints and the start use it.</summary>
+    public (ulong Digest, long Remaining)? Stored { get; set; }
 
     /// <summary>Whether a checkpoint must pass the tombstone first. Replaying an earlier increment over a swept element would revive it
     /// without its base value, possibly outside the range.</summary>

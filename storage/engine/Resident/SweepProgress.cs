@@ -9,7 +9,7 @@ namespace Marekvs.Storage.Engine.Resident;
 /// A row that is missing or stale only makes calls on the key wait for the sweep.
 /// <code>meta row "sweeps"   for each sweep: hash of its key and tombstone u64 | digest u64 | remaining i64</code>
 /// </summary>
-internal sealed record SweepProgress(ulong Digest, long Remaining)
+internal static class SweepProgress
 {
     private static ReadOnlySpan<byte> RowKey => [StorageKeys.MetaSpace, (byte)'s', (byte)'w', (byte)'e', (byte)'e', (byte)'p', (byte)'s'];
 
@@ -21,7 +21,7 @@ internal sealed record SweepProgress(ulong Digest, long Remaining)
         {
             if (sweep.Partition == partition && find(sweep.Name)?.Elements is { Hidden: { } hidden } elements && hidden.Sweeps.Contains(sweep))
             {
-                sweep.Stored = new SweepProgress(elements.DigestSum, sweep.Remaining);
+                sweep.Stored = (elements.DigestSum, sweep.Remaining);
             }
 
             if (sweep.Stored is { } progress)
@@ -36,19 +36,19 @@ internal sealed record SweepProgress(ulong Digest, long Remaining)
     }
 
     /// <exception cref="StorageException">The store failed.</exception>
-    public static SweepProgress Load(IStore store, RangeSweep sweep)
+    public static (ulong Digest, long Remaining) Load(IStore store, RangeSweep sweep)
     {
         ulong wanted = HashOf(sweep);
         for (var row = new RecordReader(store.Get(RowKey)); row.Remaining > 0;)
         {
-            (ulong hash, var progress) = (row.ReadUInt64(), new SweepProgress(row.ReadUInt64(), row.ReadInt64()));
+            (ulong hash, ulong digest, long remaining) = (row.ReadUInt64(), row.ReadUInt64(), row.ReadInt64());
             if (hash == wanted)
             {
-                return progress;
+                return (digest, remaining);
             }
         }
 
-        return new SweepProgress(sweep.Tombstone.Digest, sweep.Tombstone.Count);
+        return (sweep.Tombstone.Digest, sweep.Tombstone.Count);
     }
 
     private static ulong HashOf(RangeSweep sweep) => XxHash3.HashToUInt64([.. sweep.Name, .. sweep.Tombstone.ToElement()]);

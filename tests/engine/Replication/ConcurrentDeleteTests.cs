@@ -57,6 +57,29 @@ public sealed class ConcurrentDeleteTests : IAsyncDisposable
     }
 
     [TestMethod]
+    [DataRow("ZCARD z", "ZCARD z", 0)]
+    [DataRow("ZREMRANGEBYRANK z 0 -2", "ZCARD z", 0)]
+    [DataRow("ZCARD z", "ZADD z 1 concurrent", 1)]
+    public async Task Delete_OnAPeer_ReadsTheRows_OnlyIfOneMaySurvive(string atWriter, string atPeer, int survivors)
+    {
+        Sites.Of(B).Journal.Retain(0);
+        A.Run(atWriter);
+        Sites.Pull(B, A);
+        B.Run(atPeer);
+        await B.Keyspace.TickAsync();
+        await B.Keyspace.ReloadAsync();
+        A.Run("DEL z");
+        long rows = ((SortedStore)B.Store).RowsRead;
+
+        ApplyStream(B, A);
+
+        Assert.AreEqual(survivors > 0, ((SortedStore)B.Store).RowsRead - rows > Members / 2);
+        Assert.AreEqual(Resp.Integer(survivors), B.Run("ZCARD z"));
+        _sites.PullAll();
+        _sites.AssertSame();
+    }
+
+    [TestMethod]
     [DataRow("stream", true)]
     [DataRow("repair", false)]
     public async Task Delete_OnAPeerWithManyConcurrentElements_StaysWithinTheBudget(string way, bool crashes)
