@@ -116,14 +116,17 @@ public sealed class RepeatedKeyTests
     }
 
     [TestMethod]
-    public async Task CounterResets_WhoseRowsExceedTheHeap_AreRefusedBeforeTheCommit()
+    public async Task CounterResets_WhoseRowsExceedTheHeap_AreRefusedInATransaction_AndOtherwiseSliced()
     {
         await using var sites = new Sites(1, new RunnerSettings(MemoryMax: 1 << 20) { HeapBytes = 4 << 20 });
         string[] fields = [.. Enumerable.Range(0, 1500).Select(static field => $"{field}")];
         Array.ForEach(fields, field => sites.A.Run($"HINCRBY {Key} {field} 1"));
 
-        Assert.ThrowsExactly<InsufficientMemoryException>(() => sites.A.Run($"HDEL {Key} {string.Join(' ', fields)}"));
+        Assert.ThrowsExactly<InsufficientMemoryException>(() => sites.A.Connection.RunTransaction([["HDEL", Key, .. fields]]));
         Assert.AreEqual(":1500\r\n", sites.A.Run($"HLEN {Key}"));
+
+        Assert.AreEqual(":1500\r\n", sites.A.Run($"HDEL {Key} {string.Join(' ', fields)}"));
+        Assert.AreEqual(":0\r\n", sites.A.Run($"HLEN {Key}"));
     }
 
     private static string ReadSecondKey(string body)
