@@ -43,7 +43,10 @@ public sealed class ApplyThreadTests : IAsyncDisposable
         // All keys share a lock shard.
         First.Run("SET {a}text old");
         First.Run("SADD {a}set 1 2 3 4 5 6 7 8 9");
-        First.Run($"SADD {{a}}large {string.Join(' ', Enumerable.Range(0, 300))}");
+
+        // A peer's delete always reads a paged collection that has counters.
+        First.Run($"HSET {{a}}large {string.Join(' ', Enumerable.Range(0, 600))}");
+        First.Run("HINCRBY {a}large counter 1");
         foreach ((string write, string hot) in new[] { ("SET {a}text new", "{a}x"), ("SREM {a}set 5", "{a}y"), ("DEL {a}large", "{a}z") })
         {
             await SettleAsync();
