@@ -65,6 +65,28 @@ public sealed class SlicedElementTests
         AssertSameData(plain, sliced);
     }
 
+    /// <summary>Two thread switches for each element take minutes on a busy machine.</summary>
+    [TestMethod]
+    public async Task SlicedHandler_ReadsTheStore_OnItsOwnThread()
+    {
+        await using KeyspaceRunner node = await OpenAsync(Small with { RunsInline = false }, Hash);
+        HashSet<int> readers = [];
+        ((SortedStore)node.Store).BeforeGet = () =>
+        {
+            lock (readers)
+            {
+                if (Directory.GetFiles(node.JournalDirectory, "*.redo-draft").Length > 0)
+                {
+                    readers.Add(Environment.CurrentManagedThreadId);
+                }
+            }
+        };
+
+        Assert.AreEqual(Resp.Integer(Count), node.Run(Expand("HDEL a %")));
+
+        Assert.HasCount(1, readers);
+    }
+
     [TestMethod]
     public async Task LargeReply_OfACommittedCommand_IsNotRefusedByTheBufferBudget()
     {

@@ -580,7 +580,14 @@ internal sealed class CallRunner(
             waits.Counts.AddParked(1);
             Interlocked.Increment(ref _coldCalls);
             ticket.HasMissedKeys = call.Needs.HasKeys;
-            reader.Ask(call.Needs.For(ticket), ticket.HasMissedKeys ? NextKeysOf(call, ticket) : []);
+            if (ticket.LoadsItself)
+            {
+                ticket.PendingLoad = reader.Defer(call.Needs.For(ticket));
+            }
+            else
+            {
+                reader.Ask(call.Needs.For(ticket), ticket.HasMissedKeys ? NextKeysOf(call, ticket) : []);
+            }
         }
 
         return ExecuteOutcome.Parked;

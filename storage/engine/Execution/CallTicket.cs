@@ -139,6 +139,12 @@ public sealed class CallTicket : IValueTaskSource, IKeyWaiter
     /// <summary>The keys that it holds, if this is the ticket of a command's slices.</summary>
     internal Reservation? Reservation { get; init; }
 
+    /// <summary>Whether the caller blocks its thread while the call is parked. It then runs <see cref="PendingLoad"/> in place of a reader thread.</summary>
+    internal bool LoadsItself { get; set; }
+
+    /// <summary>Reads what the parked call has missed, and resumes it. No lock may be held.</summary>
+    internal Action? PendingLoad { get; set; }
+
     /// <summary>Whether the session may run nothing any more.</summary>
     internal bool IsRevoked => _isRevoked;
 

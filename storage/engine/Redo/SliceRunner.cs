@@ -39,7 +39,7 @@ internal sealed class SliceRunner
 
     /// <returns>False if the ticket is parked.</returns>
     /// <exception cref="SliceRefusedException">Nothing was written.</exception>
-    public bool TryWrite(byte[] key, SliceWork work) => !_services.Backlog.Hold(Ticket) && TryRun(_write, key, work);
+    public bool TryWrite(byte[] key, SliceWork work) => !_services.Backlog.Hold(Ticket) && TryRun(_write, key, work, blocks: false);
 
     /// <summary>Blocks until the slice has run. Within another slice on that key, it becomes a part of that one.</summary>
     public void Read(byte[] key, SliceWork work)
@@ -51,8 +51,10 @@ internal sealed class SliceRunner
         }
 
         _services.Closing.ThrowIfCancellationRequested();
-        while (!TryRun(_read, key, work))
+        while (!TryRun(_read, key, work, blocks: true))
         {
+            (Action? load, Ticket.PendingLoad) = (Ticket.PendingLoad, null);
+            load?.Invoke();
             Task ready = Ticket.WhenReady().AsTask();
             if (_services.RunsInline && !ready.IsCompleted)
             {
@@ -63,9 +65,9 @@ internal sealed class SliceRunner
         }
     }
 
-    private bool TryRun(CommandSpec command, byte[] key, SliceWork work)
+    private bool TryRun(CommandSpec command, byte[] key, SliceWork work, bool blocks)
     {
-        _slice = (key, work);
+        (_slice, Ticket.LoadsItself) = ((key, work), blocks);
         _reply.Clear();
         ReadOnlySpan<byte> name = StoredName.ForClients(key);
         var args = new CommandArgs(name, [default, new ArgumentRange(0, name.Length)]);

@@ -75,13 +75,16 @@ internal sealed class ColdReader : IDisposable
     {
         if (next.Count == 0)
         {
-            Post(() => Serve(request));
+            Post(Defer(request));
         }
         else
         {
             Ask(() => _prefetcher.Load([request.Keys[0], .. next.ConvertAll(Identify)], mayEvict: true), () => Serve(request));
         }
     }
+
+    /// <summary>The work of a request, for a caller that runs it on its own thread.</summary>
+    public Action Defer(ColdRequest request) => () => Serve(request);
 
     /// <summary>Reads what a call missed on its own thread, between two of its commands. Nothing is evicted for it: what the
     /// call has changed so far does not count as changed yet.</summary>
