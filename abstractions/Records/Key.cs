@@ -107,6 +107,13 @@ public readonly ref struct Key
     public bool Put(RecordKind kind, ReadOnlySpan<byte> element, ReadOnlySpan<byte> payload, PutOptions options = default)
         => _call.Put(this, kind, element, payload, options);
 
+    /// <summary>As <see cref="Put"/>, for an element that the command has found. If the command runs in slices and another node
+    /// removes the element meanwhile, it stays removed.</summary>
+    /// <param name="kind">Its record kind.</param>
+    /// <param name="element">Its name.</param>
+    /// <param name="payload">The value; copied.</param>
+    public void Update(RecordKind kind, ReadOnlySpan<byte> element, ReadOnlySpan<byte> payload) => _call.Update(this, kind, element, payload);
+
     /// <summary>
     /// Writes bytes into a long value at the cost of these bytes; zeros fill a gap behind its end. The value keeps its dot
     /// and its time to live, so whoever replaces or removes it elsewhere at the same time takes the change along.

@@ -297,6 +297,13 @@ public abstract class KeyspaceCall
     /// <param name="amount">What is added.</param>
     public abstract void Increment(Key key, RecordKind kind, ReadOnlySpan<byte> element, CounterSum amount);
 
+    /// <summary>See <see cref="Key.Update"/>.</summary>
+    /// <param name="key">The key.</param>
+    /// <param name="kind">The record kind.</param>
+    /// <param name="element">The element's name.</param>
+    /// <param name="payload">The value.</param>
+    public virtual void Update(Key key, RecordKind kind, ReadOnlySpan<byte> element, ReadOnlySpan<byte> payload) => Put(key, kind, element, payload, default);
+
     /// <summary>See <see cref="Key.Remove"/>.</summary>
     /// <param name="key">The key.</param>
     /// <param name="kind">The record kind.</param>

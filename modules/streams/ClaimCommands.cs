@@ -84,7 +84,7 @@ internal static class ClaimCommands
         long taken = 0;
         foreach (byte[] name in idle)
         {
-            if (TryGive(call, stream, consumer, name, call.Now, null, justId))
+            if (TryGive(call, stream, consumer, name, call.Now, null, justId, forces: false))
             {
                 taken++;
             }
@@ -172,7 +172,7 @@ internal static class ClaimCommands
 
         // What was removed from the stream is no longer pending either, however short it has been.
         return (!exists || isIdle) &&
-            TryGive(call, stream, consumer, name, options.DeliveredAt, options.Deliveries, options.JustId);
+            TryGive(call, stream, consumer, name, options.DeliveredAt, options.Deliveries, options.JustId, options.Forces);
     }
 
     /// <summary>Gives a pending entry to a consumer and answers with it; one that was removed is no longer pending.
@@ -184,7 +184,8 @@ internal static class ClaimCommands
         byte[] name,
         long deliveredAt,
         long? deliveries,
-        bool justId)
+        bool justId,
+        bool forces)
     {
         StreamId id = StreamRecords.PendingId(name);
         if (!stream.TryGet(StreamRecords.PendingOrigin(name), id, out ElementValue entry))
@@ -205,8 +206,7 @@ internal static class ClaimCommands
         // An entry that is forced to be pending counts as delivered once before.
         PendingEntry before = PendingEntry.Find(stream.Key, name) ?? new PendingEntry(call.Now, 1);
         ulong after = deliveries is { } set ? (ulong)set : justId ? before.Deliveries : before.NextDeliveries;
-        stream.Key.Put(
-            StreamRecords.Pending, name, new PendingEntry(deliveredAt, after).ToPayload(consumer.Name));
+        new PendingEntry(deliveredAt, after).Save(stream.Key, name, consumer.Name, mayCreate: forces);
         return true;
     }
 

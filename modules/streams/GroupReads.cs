@@ -158,7 +158,7 @@ internal static class GroupReads
             byte[] name = StreamRecords.PendingName(group.Prefix, id, origin);
             if (exists && PendingEntry.Find(stream.Key, name) is { } before)
             {
-                stream.Key.Put(
+                stream.Key.Update(
                     StreamRecords.Pending, name, new PendingEntry(call.Now, before.NextDeliveries).ToPayload(consumer.Name));
             }
         }

@@ -19,7 +19,7 @@ internal static class IdleEntries
             if (stream.TryGet(next.Origin, next.Id, out ElementValue entry) &&
                 answer.TryAdd(next.Id, entry.Payload, (next.Pending.Idle(call.Now), (long)next.Pending.Deliveries)))
             {
-                stream.Key.Put(
+                stream.Key.Update(
                     StreamRecords.Pending,
                     StreamRecords.PendingName(group.Prefix, next.Id, next.Origin),
                     new PendingEntry(call.Now, next.Pending.NextDeliveries).ToPayload(consumer.Name));

@@ -33,10 +33,23 @@ internal readonly record struct PendingEntry(long DeliveredAt, ulong Deliveries)
     internal static PendingEntry Released(Stamp at, ulong deliveries) => new(ReleaseBase + (long)at.Value, deliveries);
 
     /// <summary>Writes an entry as released, after all that were before.</summary>
-    internal static void Release(Key key, byte[] name, ulong deliveries)
+    internal static void Release(Key key, byte[] name, ulong deliveries, bool mayCreate)
     {
         key.RenewDot();
-        key.Put(StreamRecords.Pending, name, Released(key.Dot.Stamp, deliveries).ToPayload(consumer: default));
+        Released(key.Dot.Stamp, deliveries).Save(key, name, consumer: default, mayCreate);
+    }
+
+    /// <summary>Unless it may be created, an entry that another node acknowledges meanwhile stays acknowledged.</summary>
+    internal void Save(Key key, byte[] name, ReadOnlySpan<byte> consumer, bool mayCreate)
+    {
+        if (mayCreate)
+        {
+            key.Put(StreamRecords.Pending, name, ToPayload(consumer));
+        }
+        else
+        {
+            key.Update(StreamRecords.Pending, name, ToPayload(consumer));
+        }
     }
 
     internal static PendingEntry? Find(Key key, byte[] name) =>

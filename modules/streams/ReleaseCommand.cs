@@ -36,7 +36,7 @@ internal static class ReleaseCommand
             foreach (byte[] name in names)
             {
                 ulong deliveries = PendingEntry.Find(stream.Key, name)?.Deliveries ?? 0;
-                PendingEntry.Release(stream.Key, name, options.DeliveriesAfter(deliveries));
+                PendingEntry.Release(stream.Key, name, options.DeliveriesAfter(deliveries), options.Forces);
             }
 
             released += names.Count > 0 ? 1 : 0;

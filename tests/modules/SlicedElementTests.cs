@@ -182,14 +182,18 @@ public sealed class SlicedElementTests
     }
 
     [TestMethod]
-    public async Task RedoFile_OfVersion1_IsCompleted()
+    [DataRow('1')]
+    [DataRow('2')]
+    [DataRow('3')]
+    public async Task RedoFile_OfAnEarlierVersion_IsCompleted(char version)
     {
         await using KeyspaceRunner node = await OpenAsync(Small, $"{Hash}; HSET a kept v");
         Interrupt(node, "HDEL a %", slices: 2);
         await node.Keyspace.DisposeAsync();
         string path = Directory.GetFiles(node.JournalDirectory, "*.redo").Single();
         byte[] file = await File.ReadAllBytesAsync(path);
-        await File.WriteAllBytesAsync(path, [.. "MKVREDO1"u8, .. new byte[64], .. file.AsSpan(12 + BinaryPrimitives.ReadInt32LittleEndian(file.AsSpan(8)))]);
+        byte[] body = version == '1' ? [.. new byte[64], .. file.AsSpan(12 + BinaryPrimitives.ReadInt32LittleEndian(file.AsSpan(8)))] : file[8..];
+        await File.WriteAllBytesAsync(path, [.. "MKVREDO"u8, (byte)version, .. body]);
 
         await node.ReopenAsync();
         Assert.AreEqual(":1\r\n", await FinishAsync(node, Start(node, "HLEN a")));

@@ -54,6 +54,9 @@ internal sealed class RedoOperations
 
         /// <summary>stamp u64 | origin u32. Removes the key's value if it is that write, with whatever patches it has by now.</summary>
         RemoveWrite = 12,
+
+        /// <summary>length varint | payload. Overwrites an element, unless it has been removed.</summary>
+        Update = 13,
     }
 
     private enum PutDeadline : byte
@@ -101,6 +104,14 @@ internal sealed class RedoOperations
                 case Code.Put:
                     ApplyPut(ref reader, call, key, kind, element);
                     lastPut = call.Dot;
+                    break;
+                case Code.Update:
+                    ReadOnlySpan<byte> payload = reader.ReadBytes(reader.ReadLength());
+                    if (key.TryGet(kind, element, out _))
+                    {
+                        key.Put(kind, element, payload);
+                    }
+
                     break;
                 case Code.Patch:
                     call.PatchWrite(key, kind, lastPut, offset: (int)reader.ReadUInt32(), reader.ReadBytes(reader.ReadLength()));
@@ -165,6 +176,12 @@ internal sealed class RedoOperations
         }
 
         _bytes.WriteLength(payload.Length);
+        _bytes.WriteBytes(payload);
+    }
+
+    public void Update(RecordKind kind, ReadOnlySpan<byte> element, ReadOnlySpan<byte> payload)
+    {
+        Begin(Code.Update, kind, element).WriteLength(payload.Length);
         _bytes.WriteBytes(payload);
     }
 

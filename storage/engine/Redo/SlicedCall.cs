@@ -30,6 +30,9 @@ internal class SlicedCall(SliceServices services, SliceRunner slices, int[] spac
         return true;
     }
 
+    public override void Update(Key key, RecordKind kind, ReadOnlySpan<byte> element, ReadOnlySpan<byte> payload) =>
+        Writes(key, kind).Update(kind, element, payload);
+
     public override bool NeedsParts(Key key, RecordKind kind, int length) => ValuePatches.NeedsParts(Services.Data, kind, length);
 
     public override void PutPart(Key key, RecordKind kind, int offset, ReadOnlySpan<byte> part, int length)

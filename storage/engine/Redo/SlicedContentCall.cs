@@ -70,6 +70,8 @@ internal sealed class SlicedContentCall(SliceServices services, SliceRunner slic
         return _content.Set(kind, element, WithDeadline(record, options.KeepDeadline ? _content.Get(kind, element).Deadline : options.Deadline));
     }
 
+    public override void Update(Key key, RecordKind kind, ReadOnlySpan<byte> element, ReadOnlySpan<byte> payload) => Put(key, kind, element, payload, default);
+
     public override void Increment(Key key, RecordKind kind, ReadOnlySpan<byte> element, CounterSum amount)
     {
         base.Increment(key, kind, element, amount);

@@ -72,6 +72,15 @@ internal sealed class SlicedElementCall(SliceServices services, SliceRunner slic
         return !exists;
     }
 
+    public override void Update(Key key, RecordKind kind, ReadOnlySpan<byte> element, ReadOnlySpan<byte> payload)
+    {
+        if (TryGet(key, kind, element, out ElementValue old))
+        {
+            Writes(key, kind).Loading(old.Payload.Length).Update(kind, element, payload);
+            Note(key, kind, element, new ElementChange(IsRemoved: false, Cell.NoDeadline, payload.ToArray()), added: 0);
+        }
+    }
+
     public override bool Remove(Key key, RecordKind kind, ReadOnlySpan<byte> element) => Remove(key, kind, element, isFinal: false);
 
     public override bool RemoveFinally(Key key, RecordKind kind, ReadOnlySpan<byte> element) => Remove(key, kind, element, isFinal: true);
