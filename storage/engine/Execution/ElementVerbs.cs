@@ -398,6 +398,20 @@ internal sealed class ElementVerbs(EngineCall call, CallDeltas deltas, CallEffec
     public RecordCursor ScanFrom(KeyEntry entry, RecordKind kind, ReadOnlySpan<byte> suffix, bool reverse = false) =>
         Open(entry, kind.Tag, suffix, reverse, fromEnd: false);
 
+    /// <summary>Finds the element of an index entry.</summary>
+    public StoredElement Resolve(KeyEntry entry, RecordKind kind, byte[] indexed)
+    {
+        Collection elements = entry.Elements!;
+        byte[] suffix = Suffix(kind, indexed.AsSpan(1 + kind.Index!.NameOffset!.Value)).ToArray();
+        ElementTree.Position at = elements.Tree.Find(suffix);
+        if (!elements.Knows(at, suffix))
+        {
+            call.Needs.Add(new ColdElement(entry, elements, elements.Generation, suffix));
+        }
+
+        return new StoredElement(suffix, at.IsValid ? at.State : default);
+    }
+
     /// <summary>Walks from a position on.</summary>
     public ElementCursor ScanAt(KeyEntry entry, RecordKind kind, long index)
     {

@@ -1,5 +1,4 @@
 using Marekvs.Abstractions.Crdt;
-using Marekvs.Abstractions.Records;
 using Marekvs.Storage.Engine.Resident;
 
 namespace Marekvs.Storage.Engine.Execution;
@@ -21,7 +20,7 @@ internal sealed class SweepSlices(KeyspaceData data, ColdReader reader, ChangeCo
     // Reused, so that a sweep causes few collections. Methods of a list of these would also be compiled under the lock.
     private readonly StoredElement[] _records = new StoredElement[LengthMax];
     private readonly CallTicket _ticket = new();
-    private readonly RecordWriter _suffix = new(64);
+    private readonly SweepSurvivors _survivors = new(data, call);
 
     /// <summary>The elements that are visited while a lock is held.</summary>
     public int Length { get; } = Math.Clamp(data.RangeSweeps.Threshold / 8, 1, LengthMax);
@@ -67,7 +66,18 @@ internal sealed class SweepSlices(KeyspaceData data, ColdReader reader, ChangeCo
             else if (entry?.Elements is { } elements)
             {
                 sweep.Pins.Pin(entry);
-                Sweep(sweep, entry, elements, emptied);
+
+                // A sweep adds no write, so it counts as the oldest change: a later delete or flush can still cover the slice.
+                call.Effects.Streamed = new Stamp(1);
+                if (elements.Hidden is not { } hidden || !_survivors.AreFew(entry, hidden))
+                {
+                    Sweep(sweep, entry, elements, emptied);
+                }
+                else if (_survivors.TryRebuild(entry, hidden))
+                {
+                    changes.Conclude(call.Effects, ChangeCause.Expiry);
+                    Array.ForEach(hidden.Sweeps, data.RangeSweeps.Complete);
+                }
             }
             else
             {
@@ -91,7 +101,7 @@ internal sealed class SweepSlices(KeyspaceData data, ColdReader reader, ChangeCo
         bool isByIndex = from[0] != sweep.Kind.Tag;
         for (int i = 0; isByIndex && i < count; i++)
         {
-            _records[i] = Resolve(entry, sweep.Kind, _records[i].Suffix);
+            _records[i] = call.Elements.Resolve(entry, sweep.Kind, _records[i].Suffix);
         }
 
         if (!call.Needs.IsEmpty)
@@ -170,28 +180,10 @@ internal sealed class SweepSlices(KeyspaceData data, ColdReader reader, ChangeCo
         return count;
     }
 
-    /// <summary>Finds the element of an index entry.</summary>
-    private StoredElement Resolve(KeyEntry entry, RecordKind kind, byte[] indexed)
-    {
-        Collection elements = entry.Elements!;
-        ElementSuffix.Write(_suffix, kind, indexed.AsSpan(1 + kind.Index!.NameOffset!.Value));
-        byte[] suffix = _suffix.ToArray();
-        ElementTree.Position at = elements.Tree.Find(suffix);
-        if (!elements.Knows(at, suffix))
-        {
-            call.Needs.Add(new ColdElement(entry, elements, elements.Generation, suffix));
-        }
-
-        return new StoredElement(suffix, at.IsValid ? at.State : default);
-    }
-
     /// <returns>The number of elements that are gone.</returns>
     private int Remove(RangeSweep sweep, KeyEntry entry, int count, List<(KeyEntry, byte[])> emptied)
     {
         (Collection elements, CallEffects effects, int removed) = (entry.Elements!, call.Effects, 0);
-
-        // Removals add no write, so they count as the oldest change: a later delete or flush can still cover the slice.
-        effects.Streamed = new Stamp(1);
         try
         {
             elements.Tree.DeferCompaction(sweep.Uncompacted is not null);

@@ -116,6 +116,9 @@ internal sealed class RangeSweep(ushort partition, byte[] name, RangeTombstone t
     /// without its base value, possibly outside the range.</summary>
     public bool NeedsCheckpoint { get; set; } = tombstone.WithCounters;
 
+    /// <summary>Whether the surviving elements have proved too large to be put back into an emptied collection.</summary>
+    public bool LeavesTooMuch { get; set; }
+
     /// <summary>Its key, if it has left the leaves to be compacted at its end.</summary>
     public KeyEntry? Uncompacted { get; set; }
 

@@ -299,6 +299,57 @@ public sealed class RangeTombstoneTests
     }
 
     [TestMethod]
+    [DataRow(2, "RPUSH k e#", "LTRIM k 900 902; RPUSH k new", "LRANGE k 0 3")]
+    [DataRow(2, "ZADD k # m#", "ZREMRANGEBYSCORE k 3 1998; ZREM k m1", "ZRANGE k 0 -1 WITHSCORES")]
+    [DataRow(1, "ZINCRBY k # m#", "ZREMRANGEBYRANK k 0 -4; ZINCRBY k 5 m2000", "ZRANGE k 0 -1 WITHSCORES")]
+    [DataRow(2, "XADD k # f v", "XGROUP CREATE k g 0; XREADGROUP GROUP g c COUNT 1 STREAMS k >; XTRIM k MAXLEN 2", "XINFO STREAM k FULL")]
+    public async Task Sweep_ThatLeavesLittle_DoesNotReadTheRemovedRows(int nodes, string fill, string trim, string read)
+    {
+        await using Sites sites = Filled(nodes, fill, elements: 2000);
+        sites.A.Run("EXPIRE k 900");
+        sites.PullAll();
+        await Task.WhenAll(sites.All.Select(site => nodes == 1 ? site.ReopenAsync() : site.Keyspace.ReloadAsync()));
+        Array.ForEach(trim.Split("; "), line => sites.A.Run(line));
+        sites.PullAll();
+
+        foreach (KeyspaceRunner site in sites.All)
+        {
+            var store = (SortedStore)site.Store;
+            string show() => site.Run(read) + site.Run("EXPIRETIME k");
+            (string shown, long rows) = (show(), store.RowsRead);
+            Assert.IsFalse(SweepsOf(site).IsEmpty);
+
+            await site.Keyspace.TickAsync();
+
+            Assert.IsTrue(SweepsOf(site).IsEmpty);
+            Assert.IsLessThan(1000, store.RowsRead - rows);
+            Assert.AreEqual(shown, show());
+            Sites.Of(site).Journal.Retain(0);
+            await site.CrashAsync(withinCheckpoint: true);
+            Assert.AreEqual(shown, show());
+            SweepsOf(site).FinishAll();
+            await site.Keyspace.CheckpointAsync();
+            Assert.IsLessThan(100, ((SortedStore)site.Store).Count);
+        }
+
+        sites.AssertSame();
+    }
+
+    [TestMethod]
+    public async Task Sweep_ThatLeavesFewButLargeElements_DoesNotLoadThem()
+    {
+        await using Sites sites = Filled(1, "RPUSH k e#", elements: 2000);
+        Enumerable.Range(0, 6).ToList().ForEach(_ => sites.A.Run($"RPUSH k {new string('x', 500_000)}"));
+        await sites.A.Keyspace.ReloadAsync();
+        sites.A.Run("LTRIM k -6 -1");
+
+        SweepsOf(sites.A).FinishAll();
+
+        Assert.IsLessThan(2_000_000, sites.A.ResidentBytes);
+        Assert.AreEqual(Resp.Integer(6), sites.A.Run("LLEN k"));
+    }
+
+    [TestMethod]
     public async Task Trim_OfFewLargeElements_IsARangeTombstone()
     {
         await using var sites = new Sites(1);
@@ -364,10 +415,10 @@ public sealed class RangeTombstoneTests
     private static int Resident(KeyspaceRunner site) =>
         site.Keyspace.Data.ShardOf(Key.Partition).Find(site.Keyspace.Data.HashOf(Key.Name), Key.Name)!.Elements!.Tree.Count;
 
-    private static Sites Filled(int nodes, string fill)
+    private static Sites Filled(int nodes, string fill, int elements = Elements)
     {
         var sites = new Sites(nodes, Settings);
-        for (int i = 1; i <= Elements; i++)
+        for (int i = 1; i <= elements; i++)
         {
             sites.A.Run(fill.Replace("#", $"{i}", StringComparison.Ordinal));
         }
