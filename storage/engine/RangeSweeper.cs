@@ -26,6 +26,9 @@ internal sealed class RangeSweeper(KeyspaceData data, SweepSlices slices, Keyspa
     /// <summary>Fewer are not worth a checkpoint when the last sweep ends.</summary>
     private const int EmptiedMin = 4096;
 
+    /// <summary>Such a batch ends before the next collection, and is sorted without arrays on the large object heap.</summary>
+    private const int ShortBatch = 7 * 1024;
+
     private const int EmptiedMax = 128 * 1024;
 
     private static readonly byte[] Stalled = [.. "TRYAGAIN removing a trimmed range of this key has failed and will be retried; see the log"u8];
@@ -42,6 +45,11 @@ internal sealed class RangeSweeper(KeyspaceData data, SweepSlices slices, Keyspa
 
     /// <summary>Runs a checkpoint and waits for it.</summary>
     public Action Checkpoint { private get; set; } = null!;
+
+    /// <summary>A checkpoint takes long if clients have written much, so the batches are longer then.</summary>
+    private long BatchLength => Math.Clamp(data.Memory.BytesMax / BudgetPerEmptied, 1, data.DirtyKeys < ShortBatch / 16 ? ShortBatch : EmptiedMax);
+
+    private bool IsPaced => _hasBegun && options.BackgroundWork;
 
     /// <summary>Finishes the sweeps that a journal entry does not commute with. The others continue once the node serves.</summary>
     public void BeforeReplay(ReadOnlySpan<byte> entry)
@@ -162,20 +170,20 @@ internal sealed class RangeSweeper(KeyspaceData data, SweepSlices slices, Keyspa
             }
 
             if (sweep.NeedsCheckpoint || data.Memory.FillsBatch(data.ShardOf(sweep.Partition), sweep.Partition) ||
-                _emptied.Count >= Math.Clamp(data.Memory.BytesMax / BudgetPerEmptied, 1, EmptiedMax) || _emptiedNameBytes >= data.Memory.WorkingBytes / 2)
+                _emptied.Count >= BatchLength || _emptiedNameBytes >= data.Memory.WorkingBytes / 2)
             {
                 Store();
                 sweep.NeedsCheckpoint = false;
             }
 
             int before = _emptied.Count;
-            slices.Run(sweep, _emptied);
+            bool hasRead = slices.Run(sweep, _emptied);
             for (int i = before; i < _emptied.Count; i++)
             {
                 _emptiedNameBytes += _emptied[i].Suffix.Length;
             }
 
-            Pause();
+            Pause(sweep.Partition, isOnDisk: hasRead);
             if (sweep.Tombstone.IsSwept)
             {
                 _collection.Restart();
@@ -198,7 +206,7 @@ internal sealed class RangeSweeper(KeyspaceData data, SweepSlices slices, Keyspa
 
     private void Compact(KeyEntry? entry)
     {
-        for (byte[]? from = []; entry is not null && from is not null && !_stopped.IsSet; Pause())
+        for (byte[]? from = []; entry is not null && from is not null && !_stopped.IsSet; Pause(entry.Partition, isOnDisk: false))
         {
             Shard shard = data.ShardOf(entry.Partition);
             lock (shard.Lock)
@@ -231,21 +239,35 @@ internal sealed class RangeSweeper(KeyspaceData data, SweepSlices slices, Keyspa
                 }
             }
 
-            if (i % (4 * slices.Length) == 0)
+            if (i % slices.Length == 0)
             {
-                Pause();
+                Pause(entry.Partition, isOnDisk: true);
             }
         }
 
         _emptied.Clear();
         _emptiedNameBytes = 0;
+        if (IsPaced)
+        {
+            _collection.EndBatch();
+        }
     }
 
-    private void Pause()
+    /// <summary>A sweep on disk spends most of its time outside the lock, so it only lets waiting calls go first.</summary>
+    private void Pause(ushort partition, bool isOnDisk)
     {
-        if (_hasBegun && options.BackgroundWork)
+        if (!IsPaced)
         {
-            _collection.Look();
+            return;
+        }
+
+        _collection.Look(isInBatch: _emptied.Count > 0);
+        if (isOnDisk)
+        {
+            data.ShardOf(partition).Queue.GiveWay();
+        }
+        else
+        {
             _stopped.Wait(PauseMilliseconds);
         }
     }

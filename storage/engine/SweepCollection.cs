@@ -24,13 +24,22 @@ internal sealed class SweepCollection(Func<long> allocatedBytes, Func<long> coll
     /// <summary>Other work follows, of which more may survive.</summary>
     public void Restart() => _intervalBytes = IntervalBytesMin;
 
+    /// <summary>Called when a checkpoint has freed the removals so far.</summary>
+    public void EndBatch()
+    {
+        _allocated = allocatedBytes();
+        collectYoung();
+    }
+
     /// <summary>Called between two slices.</summary>
-    public void Look()
+    /// <param name="isInBatch">Whether removals await a checkpoint. Two collections would make them old garbage, which a node with a
+    /// memory budget can only free in a long pause.</param>
+    public void Look(bool isInBatch = false)
     {
         // A new thread counts from zero. Collecting at once would add to the wait of clients behind the trim command.
         long allocated = allocatedBytes();
         _allocated = Math.Min(_allocated, allocated);
-        if (allocated - _allocated >= _intervalBytes)
+        if (allocated - _allocated >= (isInBatch ? IntervalBytesMax : _intervalBytes))
         {
             // Aims at as many survivors as the shortest interval can have, but only doubles at a time.
             long fitting = _intervalBytes * IntervalBytesMin / Math.Max(IntervalBytesMin / 2, collectYoung());

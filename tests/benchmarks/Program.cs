@@ -58,7 +58,9 @@ const string Usage = """
                   --data 10240           data in MB
                   --random 10            percentage of each value that does not compress
       pauses    another client's longest wait during flushes and large trims, beside an idle baseline
-                  --only flush,trim,peer the steps to run; peer observes a flush on a second node
+                  --only flush,trim,disk,peer
+                                         the steps to run; disk halves collections at a limit of 256 MB, and
+                                         peer observes a flush on a second node
                   --count 1000000        keys or elements that a command deletes
                   --seconds 2            duration of the idle baseline before each command
       search    FT.SEARCH on the data of Debian's wordnet-base and dataset-fashion-mnist

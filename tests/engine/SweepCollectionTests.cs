@@ -30,6 +30,25 @@ public sealed class SweepCollectionTests
     }
 
     [TestMethod]
+    public void Batch_OfRemovals_IsCollectedOnlyAfterItsCheckpoint()
+    {
+        (long allocated, int collections) = (0, 0);
+        var collection = new SweepCollection(() => allocated, () => ++collections);
+
+        for (int batch = 0; batch < 3; batch++)
+        {
+            for (int slice = 0; slice < 12; slice++)
+            {
+                allocated += SliceBytes;
+                collection.Look(isInBatch: true);
+            }
+
+            Assert.AreEqual(batch, collections);
+            collection.EndBatch();
+        }
+    }
+
+    [TestMethod]
     public void Look_OnANewThread_CollectsOnlyAfterAnInterval()
     {
         (long allocated, int collections) = (100L * SliceBytes, 0);

@@ -10,7 +10,7 @@ internal sealed class SweepSlices(KeyspaceData data, ColdReader reader, ChangeCo
     /// <summary>The bytes of the elements that are removed while a lock is held.</summary>
     public const int BytesMax = 1024 * 1024;
 
-    private const int PageBytes = 64 * 1024;
+    private const int PageBytesMax = 64 * 1024;
 
     private const int LengthMax = 256;
 
@@ -28,15 +28,20 @@ internal sealed class SweepSlices(KeyspaceData data, ColdReader reader, ChangeCo
     /// <summary>Runs one slice, and completes the sweep after its last.</summary>
     /// <param name="sweep">The sweep.</param>
     /// <param name="emptied">Receives the empty records that stand for removed rows of a paged collection.</param>
+    /// <returns>Whether it has read the store.</returns>
     /// <exception cref="Abstractions.Storage.StorageException">The store failed.</exception>
-    public void Run(RangeSweep sweep, List<(KeyEntry Entry, byte[] Suffix)> emptied)
+    public bool Run(RangeSweep sweep, List<(KeyEntry Entry, byte[] Suffix)> emptied)
     {
         try
         {
+            bool hasRead = false;
             while (TryRun(sweep, emptied) is { } missing)
             {
                 reader.ReadAtOnce(missing);
+                hasRead = true;
             }
+
+            return hasRead;
         }
         finally
         {
@@ -152,7 +157,10 @@ internal sealed class SweepSlices(KeyspaceData data, ColdReader reader, ChangeCo
     {
         int count = 0;
         next = null;
-        ElementPage? page = entry.Elements!.IsPaged ? PagedCursor.FindPage(call, entry, from[0], from, reverse: false, PageBytes) : null;
+
+        // The next slice would read the rest of a longer page again.
+        int pageBytes = (int)Math.Min(PageBytesMax, Length * Math.Max(ElementReader.RowCost, entry.Elements!.AverageBytes));
+        ElementPage? page = entry.Elements.IsPaged ? PagedCursor.FindPage(call, entry, from[0], from, reverse: false, pageBytes) : null;
         if (!call.Needs.IsEmpty)
         {
             return count;

@@ -9,7 +9,13 @@ namespace Marekvs.Storage.Engine.Resident;
 /// <param name="room">Asked while much is read for a call.</param>
 internal sealed class ElementReader(IStore store, HeapRoom room)
 {
-    private const int RowCost = 64;
+    public const int RowCost = 64;
+
+    /// <summary>The capacity up to which a thread keeps its buffer of rows.</summary>
+    private const int RowsKeptMax = 256;
+
+    [ThreadStatic]
+    private static List<StoredElement>? _rows;
 
     /// <summary>One element; an empty record when the store has none.</summary>
     /// <exception cref="StorageException">The store failed.</exception>
@@ -32,7 +38,7 @@ internal sealed class ElementReader(IStore store, HeapRoom room)
     {
         byte[] low = request.Reverse ? request.Limit ?? [request.Tag] : request.Bound;
         byte[] high = request.Reverse ? request.Bound : request.Limit ?? [(byte)(request.Tag + 1)];
-        var rows = new List<StoredElement>();
+        (List<StoredElement> rows, _rows) = (_rows ?? [], null);
         using IStoreScan scan = Open(request.Entry, request.Elements.ObjectId, low, high, request.Reverse, out int prefix);
         long bytes = 0;
         long granted = HeapRoom.AskFrom;
@@ -62,7 +68,10 @@ internal sealed class ElementReader(IStore store, HeapRoom room)
             skipped.Reverse();
         }
 
-        return new ElementPage(low, high, [.. rows]) { SkippedBefore = skipped };
+        var page = new ElementPage(low, high, [.. rows]) { SkippedBefore = skipped };
+        rows.Clear();
+        _rows = rows.Capacity <= RowsKeptMax ? rows : null;
+        return page;
     }
 
     private static bool MoveNext(IStoreScan scan, List<long> skipped)

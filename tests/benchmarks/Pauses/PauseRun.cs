@@ -19,7 +19,7 @@ internal sealed class PauseRun(NodeProcess node, NodeProcess observed, int count
     public static async Task RunAsync(Options options)
     {
         (int count, TimeSpan window) = (options.Number("count", 1_000_000), TimeSpan.FromSeconds(options.Number("seconds", 2)));
-        IReadOnlyList<string> steps = options.Words("only", "flush,trim,peer");
+        IReadOnlyList<string> steps = options.Words("only", "flush,trim,disk,peer");
         options.RejectUnknown();
         Console.WriteLine("| Command | Its reply | Idle, before it | In the first 0.1 s | During the background work | p99 of that | " +
             "While memory is returned | RSS before and after, MB |");
@@ -30,7 +30,15 @@ internal sealed class PauseRun(NodeProcess node, NodeProcess observed, int count
             using NodeProcess node = await NodeProcess.StartAsync(new NodeSettings { DataDirectory = directory.Path, ShowsLog = false });
             var run = new PauseRun(node, node, count, window);
             await (steps.Contains("flush") ? run.FlushAsync("") : Task.CompletedTask);
-            await (steps.Contains("trim") ? run.TrimAsync() : Task.CompletedTask);
+            await (steps.Contains("trim") ? run.TrimAsync("", kept: 10) : Task.CompletedTask);
+        }
+
+        if (steps.Contains("disk"))
+        {
+            using var directory = new TemporaryDirectory();
+            using NodeProcess node = await NodeProcess.StartAsync(
+                new NodeSettings { DataDirectory = directory.Path, ShowsLog = false, Arguments = ["--memory.limit", "256mb"] });
+            await new PauseRun(node, node, 2 * count, window).TrimAsync(", on disk", kept: count);
         }
 
         if (steps.Contains("peer"))
@@ -49,14 +57,14 @@ internal sealed class PauseRun(NodeProcess node, NodeProcess observed, int count
         }
     }
 
-    private async Task TrimAsync()
+    private async Task TrimAsync(string where, int kept)
     {
         Fill(["RPUSH", "key"], PerCommand, static i => [$"element{i}"]);
-        await MeasureAsync("LTRIM", "LTRIM", "key", "-10", "-1");
+        await MeasureAsync("LTRIM" + where, "LTRIM", "key", $"-{kept}", "-1");
         Fill(["XADD", "key"], 1, static i => [$"{i + 1}-0", "field", "value"]);
-        await MeasureAsync("XTRIM", "XTRIM", "key", "MAXLEN", "10");
+        await MeasureAsync("XTRIM" + where, "XTRIM", "key", "MAXLEN", $"{kept}");
         Fill(["ZADD", "key"], PerCommand, static i => [$"{i}", $"member{i}"]);
-        await MeasureAsync("ZREMRANGEBYSCORE", "ZREMRANGEBYSCORE", "key", "10", "+inf");
+        await MeasureAsync("ZREMRANGEBYSCORE" + where, "ZREMRANGEBYSCORE", "key", $"{kept}", "+inf");
     }
 
     private void Fill(string[] command, int perCommand, Func<int, string[]> arguments)

@@ -350,6 +350,20 @@ public sealed class RangeTombstoneTests
     }
 
     [TestMethod]
+    public async Task Sweep_OfAPagedCollection_ReadsEachRowOnce()
+    {
+        await using var sites = new Sites(1, new RunnerSettings { RunsInline = true });
+        sites.A.Run("RPUSH k " + string.Join(' ', Enumerable.Range(0, 12_000)));
+        await sites.A.ReopenAsync();
+        sites.A.Run("LTRIM k 6000 -1");
+        long rows = ((SortedStore)sites.A.Store).RowsRead;
+
+        SweepsOf(sites.A).FinishAll();
+
+        Assert.IsInRange(5000, 6600, ((SortedStore)sites.A.Store).RowsRead - rows);
+    }
+
+    [TestMethod]
     public async Task Trim_OfFewLargeElements_IsARangeTombstone()
     {
         await using var sites = new Sites(1);
