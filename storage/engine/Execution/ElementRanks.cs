@@ -6,7 +6,7 @@ namespace Marekvs.Storage.Engine.Execution;
 /// <summary>
 /// Ranks in a paged collection: the counts of its runs tell what lies before a run, and a walk through the run the rest.
 /// A run that has grown too long is divided on the way, page by page: what is learnt stays when the call has to run
-/// again, so however long a run is, a call never holds more than a page of it.
+/// again, so however long a run is, a call never holds more than a page of it. Very long runs are left to a <see cref="RunDivision"/>.
 /// <para>
 /// Runs are divided only while all that the call asked for was there. Else what it did to elements that memory did not
 /// know would be counted, and be in another run when it is taken back.
@@ -20,7 +20,12 @@ internal static class ElementRanks
     private const int PageBytesAtLeast = 4096;
 
     /// <summary>Bytes, for each element that a run is to have, of a page by which a long one is divided.</summary>
-    private const int DividedBytes = 2048;
+    private const int DividedBytesMax = 2048;
+
+    /// <summary>The runs that one step splits off. Beside a page, memory may hold any number of new elements.</summary>
+    private const int CutsMax = 4;
+
+    public static bool IsLong(ElementRuns runs, ElementRun run) => run.Count > 2 * runs.Length;
 
     /// <summary>Counts the visible elements before a suffix.</summary>
     /// <returns>Of no meaning when a part of the store is missing.</returns>
@@ -93,8 +98,15 @@ internal static class ElementRanks
                 return false;
             }
 
-            bool isLong = run.Count > 2 * runs.Length;
-            int bytes = isLong ? runs.Length * DividedBytes : PageBytesAtLeast + ((int)run.Count * ElementBytes);
+            bool isLong = IsLong(runs, run);
+            int bytes = isLong
+                ? runs.Length * (int)Math.Min(DividedBytesMax, 2 * Math.Max(ElementReader.RowCost, entry.Elements!.AverageBytes))
+                : PageBytesAtLeast + ((int)run.Count * ElementBytes);
+            if (run.Count > CutsMax * runs.Length && call.Session is not null && call.Pages.TryAwaitDivision(entry, runs, run.Low, bytes))
+            {
+                return false;
+            }
+
             ElementPage? page = PagedCursor.FindPage(call, entry, tag, run.Low, reverse: false, bytes);
             if (page is null)
             {
@@ -121,7 +133,8 @@ internal static class ElementRanks
     }
 
     /// <summary>Divides a run as far as a page shows what is in it.</summary>
-    private static void Divide(Collection elements, ElementRuns runs, ElementRun run, ElementPage page)
+    /// <returns>Where its last part begins.</returns>
+    public static byte[] Divide(Collection elements, ElementRuns runs, ElementRun run, ElementPage page)
     {
         bool isWhole = page.High.AsSpan().SequenceCompareTo(run.High) >= 0;
         var cuts = new Stack<(byte[] At, long Before)>();
@@ -136,21 +149,29 @@ internal static class ElementRanks
                 latest = seen;
             }
 
+            if (cuts.Count == CutsMax)
+            {
+                break;
+            }
+
             seen++;
             last = suffix;
         }
 
-        Invariant.That(isWhole ? seen == run.Count : seen <= run.Count, "a run has as many elements as it says");
-        if (!isWhole)
+        Invariant.That(isWhole && cuts.Count < CutsMax ? seen == run.Count : seen <= run.Count, "a run has as many elements as it says");
+        if (!isWhole && cuts.Count < CutsMax)
         {
             // Bounds stay in memory, and each large element may get one: so the shortest prefix that separates is taken.
             cuts.Push((last is null ? page.High : page.High[..(last.AsSpan().CommonPrefixLength(page.High) + 1)], seen));
         }
 
+        byte[] rest = cuts.Count > 0 ? cuts.Peek().At : run.Low;
         while (cuts.TryPop(out (byte[] At, long Before) cut))
         {
             runs.Split(cut.At, cut.Before);
         }
+
+        return rest;
     }
 
     /// <summary>The visible elements from one suffix up to another: what memory knows, and what only the store has.

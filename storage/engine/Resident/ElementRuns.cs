@@ -21,7 +21,7 @@ internal readonly record struct ElementRun(byte[] Low, byte[] High, long Before,
 /// </para>
 /// </summary>
 /// <remarks>A rank is a sum over runs of about 512 elements and one short walk; a change shifts one count. Runs are
-/// divided by whoever walks them, and only while the call misses nothing, so no background work is needed and a call
+/// divided by whoever walks them, and only while the call misses nothing, so a call
 /// that is taken back leaves no count in the wrong run. They are rows beside the elements, in the same batch: a
 /// restart counts nothing anew.</remarks>
 /// <param name="tag">The kind's tag.</param>

@@ -1,0 +1,84 @@
+using Marekvs.Abstractions;
+using Marekvs.Storage.Engine.Resident;
+
+namespace Marekvs.Storage.Engine.Execution;
+
+/// <summary>Divides the start of a long run for a parked call, on a reader thread. The key's lock is held only to count a page that has been read.</summary>
+/// <param name="data">The data.</param>
+/// <param name="reader">Runs it.</param>
+/// <param name="first">The first page of the run.</param>
+/// <param name="runs">Those of its kind.</param>
+/// <param name="ticket">The call's.</param>
+internal sealed class RunDivision(KeyspaceData data, ColdReader reader, ElementPageRequest first, ElementRuns runs, CallTicket ticket) : ICallObstacle
+{
+    /// <summary>Then other requests get the thread, and the call looks whether it needs more.</summary>
+    private const int PagesMax = 16;
+
+    private readonly CallSupplies _pins = new();
+    private bool _hasAdvanced;
+
+    public byte[]? Refusal => null;
+
+    /// <summary>False once the collection has been replaced, emptied or renamed, if only by the rollback of the call.</summary>
+    private bool IsCurrent => !first.Entry.IsDropped && first.Entry.Elements == first.Elements && first.Elements.Generation == first.Generation;
+
+    public void Park(IKeyWaiter call)
+    {
+        call.Park();
+        _pins.Pin(first);
+        reader.Ask(TryDivide, () =>
+        {
+            _pins.Release();
+            ticket.FutileDivisions += _hasAdvanced ? 0 : 1;
+            call.Resume();
+        });
+    }
+
+    private void TryDivide()
+    {
+        try
+        {
+            Divide();
+        }
+        catch (InvariantException)
+        {
+            // Damaged counts must not end the reader thread. The call meets them itself, and fails.
+            _hasAdvanced = false;
+        }
+    }
+
+    private void Divide()
+    {
+        Shard shard = data.ShardOf(first.Entry.Partition);
+        (ElementPageRequest request, ElementPage? page) = (first, null);
+        for (int pages = 0; ; pages++)
+        {
+            lock (shard.Lock)
+            {
+                if (!IsCurrent)
+                {
+                    return;
+                }
+
+                ElementRun run = runs.Find(request.Bound);
+                bool isValid = page is not null && request.TrimVersion == first.Elements.TrimVersion && run.Low == request.Bound;
+                if ((first.Elements.ResidentRanges.Find(run.Low, reverse: false) ?? (isValid ? page : null)) is { } known)
+                {
+                    run = runs.Find(ElementRanks.Divide(first.Elements, runs, run, known));
+                    shard.MarkDirty(first.Entry);
+                    _hasAdvanced = true;
+                }
+
+                if (pages == PagesMax || !ElementRanks.IsLong(runs, run))
+                {
+                    return;
+                }
+
+                request = first with { Bound = run.Low, TrimVersion = first.Elements.TrimVersion };
+            }
+
+            page = reader.Elements.Read(request);
+            data.Room.PaceThread();
+        }
+    }
+}
