@@ -41,7 +41,8 @@ internal static class RangeRemoval
             return count;
         }
 
-        return RemoveEach(key, kind, key.Scan(kind, from), to, long.MaxValue);
+        // After a miss, the range may only seem short.
+        return threshold <= key.CountOf(kind) && call.HasMissed ? 0 : RemoveEach(key, kind, key.Scan(kind, from), to, long.MaxValue);
     }
 
     private static bool IsBefore(ElementCursor walk, ReadOnlySpan<byte> end) => end.IsEmpty || walk.Element.SequenceCompareTo(end) < 0;

@@ -31,6 +31,7 @@ public sealed class RunDivisionTests
     [TestMethod]
     [DataRow("RENAME k r; ZRANK r m11000", ":10999\r\n")]
     [DataRow("ZREMRANGEBYRANK k 0 999; ZSCAN k 0 MATCH none; ZRANK k m11000", ":9999\r\n")]
+    [DataRow("ZRANK k m500; ZPOPMIN k 1000; ZRANK k m11000", ":9999\r\n")]
     public async Task FirstRank_AfterChangesThatAreRolledBack_IsFound(string commands, string reply)
     {
         await using Sites sites = await FillAsync("ZADD k # m#");

@@ -94,18 +94,18 @@ internal sealed class CallPages(KeyspaceData data, ColdReader reader, ColdNeeds 
     public ElementRuns RunsOf(KeyEntry entry, byte tag) =>
         entry.Elements!.Runs.Of(tag, data.Runs, entry.Elements.CountOf(tag));
 
-    /// <summary>Has the call wait for a <see cref="RunDivision"/>. Not after many changes: rolling those back can make other runs long again.</summary>
+    /// <summary>Has the call wait for a <see cref="RunDivision"/>.</summary>
     /// <returns>False if it has to divide the run itself.</returns>
     public bool TryAwaitDivision(KeyEntry entry, ElementRuns runs, byte[] low, int pageBytes)
     {
-        if (ReadsAtOnce || direct.IsActive || _ticket!.FutileDivisions >= MissesMax || effects.Steps.Count > 2 * runs.Length)
+        if (ReadsAtOnce || direct.IsActive || _ticket!.Division?.Restarts >= MissesMax)
         {
             return false;
         }
 
         Collection elements = entry.Elements!;
         var first = new ElementPageRequest(entry, elements, elements.Generation, elements.TrimVersion, runs.Tag, low, Reverse: false, pageBytes);
-        needs.Obstacle = new RunDivision(data, reader, first, runs, _ticket);
+        needs.Obstacle = _ticket.Division = new RunDivision(data, reader, first, runs, previous: _ticket.Division);
         return true;
     }
 

@@ -122,8 +122,8 @@ public sealed class CallTicket : IValueTaskSource, IKeyWaiter
     /// <summary>Whether the call renames by copying in a cluster, because it goes on to rewrite elements that would have moved.</summary>
     internal bool CopiesRenamedKeys { get; set; }
 
-    /// <summary>How often a <see cref="RunDivision"/> has achieved nothing for the call.</summary>
-    internal int FutileDivisions { get; set; }
+    /// <summary>The last one that the call has waited for, if any.</summary>
+    internal RunDivision? Division { get; set; }
 
     /// <summary>Whether the handler has asked to run in slices.</summary>
     internal bool WantsSlices { get; set; }
@@ -542,7 +542,7 @@ public sealed class CallTicket : IValueTaskSource, IKeyWaiter
         HasRoom = null;
         TakesLong = false;
         Shards = 0;
-        FutileDivisions = 0;
+        Division = null;
         Seed = null;
         if (_blockedIn is not null)
         {

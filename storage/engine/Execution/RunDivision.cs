@@ -8,16 +8,19 @@ namespace Marekvs.Storage.Engine.Execution;
 /// <param name="reader">Runs it.</param>
 /// <param name="first">The first page of the run.</param>
 /// <param name="runs">Those of its kind.</param>
-/// <param name="ticket">The call's.</param>
-internal sealed class RunDivision(KeyspaceData data, ColdReader reader, ElementPageRequest first, ElementRuns runs, CallTicket ticket) : ICallObstacle
+/// <param name="previous">The one that the call has waited for before.</param>
+internal sealed class RunDivision(KeyspaceData data, ColdReader reader, ElementPageRequest first, ElementRuns runs, RunDivision? previous) : ICallObstacle
 {
     /// <summary>Then other requests get the thread, and the call looks whether it needs more.</summary>
     private const int PagesMax = 16;
 
     private readonly CallSupplies _pins = new();
-    private bool _hasAdvanced;
 
     public byte[]? Refusal => null;
+
+    /// <summary>How many of the call's divisions did not start beyond the one before. That must be limited: a read may keep failing, and
+    /// rolling back the call's removals makes runs long again.</summary>
+    public int Restarts { get; } = previous is null ? 0 : previous.Restarts + (previous.Precedes(first) ? 0 : 1);
 
     /// <summary>False once the collection has been replaced, emptied or renamed, if only by the rollback of the call.</summary>
     private bool IsCurrent => !first.Entry.IsDropped && first.Entry.Elements == first.Elements && first.Elements.Generation == first.Generation;
@@ -29,10 +32,12 @@ internal sealed class RunDivision(KeyspaceData data, ColdReader reader, ElementP
         reader.Ask(TryDivide, () =>
         {
             _pins.Release();
-            ticket.FutileDivisions += _hasAdvanced ? 0 : 1;
             call.Resume();
         });
     }
+
+    private bool Precedes(ElementPageRequest next) =>
+        next.Entry.Name.SequenceEqual(first.Entry.Name) && next.Bound.AsSpan().SequenceCompareTo(first.Bound) > 0;
 
     private void TryDivide()
     {
@@ -43,7 +48,6 @@ internal sealed class RunDivision(KeyspaceData data, ColdReader reader, ElementP
         catch (InvariantException)
         {
             // Damaged counts must not end the reader thread. The call meets them itself, and fails.
-            _hasAdvanced = false;
         }
     }
 
@@ -66,7 +70,6 @@ internal sealed class RunDivision(KeyspaceData data, ColdReader reader, ElementP
                 {
                     run = runs.Find(ElementRanks.Divide(first.Elements, runs, run, known));
                     shard.MarkDirty(first.Entry);
-                    _hasAdvanced = true;
                 }
 
                 if (pages == PagesMax || !ElementRanks.IsLong(runs, run))
