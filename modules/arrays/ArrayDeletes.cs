@@ -6,6 +6,9 @@ namespace Marekvs.Modules.Arrays;
 /// <summary>ARDEL and ARDELRANGE.</summary>
 internal static class ArrayDeletes
 {
+    /// <summary>The engine bounds the memory of each range, but not that of their sum.</summary>
+    private const int UnmeteredRangesMax = 2;
+
     internal static Reply Delete(in CommandCall call)
     {
         if (!ArrayIndex.AreAll(call.Args))
@@ -57,7 +60,7 @@ internal static class ArrayDeletes
         long removed = 0;
         foreach (SlotRange range in ranges)
         {
-            removed += array.Remove(range, ref meter);
+            removed += ranges.Count <= UnmeteredRangesMax ? array.Remove(range) : array.Remove(range, ref meter);
         }
 
         return meter.IsDeferred ? Reply.None : Finish(call, array, before, removed, "ardelrange");

@@ -37,7 +37,7 @@ public sealed class ArraysModule : IModule
             Row("ARDEL", -3, Write | Fast, Deletes, ArrayDeletes.Delete, Since, EachSlot,
                 "Empties slots of an array.").Sliced(Slicing.Elements).Routed(),
             Row("ARDELRANGE", -4, Write, Deletes, ArrayDeletes.DeleteRanges, Since, EachInRange,
-                "Empties ranges of an array.").Routed(),
+                "Empties ranges of an array.").Sliced(Slicing.Ranges).Routed(),
             Row("ARGET", 3, ReadOnly | Fast, Reads, ArrayReads.Get, Since, OneSlot,
                 "Reads a slot of an array."),
             Row("ARGETRANGE", 4, ReadOnly, Reads, ArrayReads.GetRange, Since, EachAnswered,

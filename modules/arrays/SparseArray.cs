@@ -66,6 +66,12 @@ internal readonly ref struct SparseArray(Key key)
         return removed;
     }
 
+    /// <summary>The same with a range tombstone, if they are many.</summary>
+    internal long Remove(SlotRange range) => _key.RemoveRange(
+        ArrayRecords.Element,
+        ArrayIndex.Encode(range.Low, stackalloc byte[ArrayIndex.Bytes]),
+        ArrayIndex.Encode(range.High + 1, stackalloc byte[ArrayIndex.Bytes]));
+
     internal ElementWalk Walk(SlotRange range)
     {
         ReadOnlySpan<byte> first = ArrayIndex.Encode(range.First, stackalloc byte[ArrayIndex.Bytes]);

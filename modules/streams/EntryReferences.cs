@@ -54,6 +54,26 @@ internal readonly ref struct EntryReferences
             : word.Is("ACKED"u8) ? ReferencePolicy.Acknowledged
             : null;
 
+    /// <summary>No entry below this ID is pending, or has yet to be delivered to a group that is waited for.</summary>
+    internal StreamId FindFirst()
+    {
+        (StreamId first, StreamId oldest) = (LastRemovable, EntryWalk.End(_key, newest: false));
+        foreach (StreamGroup group in _waitedFor.IsEmpty ? _cleared : _waitedFor)
+        {
+            if (group.ScanPending(_key, oldest) is var pending && pending.MoveNext() && group.IsPending(pending))
+            {
+                first = StreamId.Min(first, StreamRecords.PendingId(pending.Element));
+            }
+
+            if (!_waitedFor.IsEmpty && EntryWalk.New(_key, group) is var unread && unread.MoveNext())
+            {
+                first = StreamId.Min(first, unread.Id);
+            }
+        }
+
+        return first;
+    }
+
     /// <summary>Whether an entry has to stay.</summary>
     internal bool Hold(uint origin, StreamId id)
     {

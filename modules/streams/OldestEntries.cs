@@ -6,7 +6,7 @@ namespace Marekvs.Modules.Streams;
 internal static class OldestEntries
 {
     /// <summary>Fewer entries are walked: the first rank in a paged stream has to count all entries before it.</summary>
-    private const int RankedFrom = 1024;
+    internal const int RankedFrom = 1024;
 
     internal static long CountBelow(Key key, StreamId id)
     {
@@ -48,13 +48,8 @@ internal static class OldestEntries
             return false;
         }
 
-        long[] starts = new long[origins.Count + 1];
-        for (int run = 1; run <= origins.Count; run++)
-        {
-            starts[run] = run < origins.Count ? RankOf(key, origins[run], StreamId.Zero) : key.CountOf(StreamRecords.Entry);
-        }
-
         // The last run comes first, so that the ranks of the others stay valid.
+        long[] starts = StartsOf(key, origins);
         long[] taken = Select(key, starts, count);
         for (int run = taken.Length - 1; run >= 0; run--)
         {
@@ -62,6 +57,50 @@ internal static class OldestEntries
         }
 
         return true;
+    }
+
+    /// <summary>The ID of the entry after so many of the oldest; the largest ID if there is none.</summary>
+    internal static StreamId IdAfter(Key key, long count)
+    {
+        long[] starts = StartsOf(key, EntryWalk.OriginsOf(key));
+        long[] taken = Select(key, starts, Math.Min(count, starts[^1]));
+        StreamId next = taken.Length > 0 ? StreamId.Max : StreamId.Zero;
+        for (int run = 0; run < taken.Length; run++)
+        {
+            if (starts[run] + taken[run] < starts[run + 1])
+            {
+                ElementCursor probe = key.ScanAt(StreamRecords.Entry, starts[run] + taken[run]);
+                next = StreamId.Min(next, probe.MoveNext() ? StreamRecords.IdOf(probe.Element) : StreamId.Zero);
+            }
+        }
+
+        return next;
+    }
+
+    /// <returns>The number of entries removed.</returns>
+    internal static long RemoveBelow(Key key, StreamId id)
+    {
+        long removed = 0;
+        Span<byte> from = stackalloc byte[StreamRecords.EntryNameBytes];
+        Span<byte> to = stackalloc byte[StreamRecords.EntryNameBytes];
+        foreach (uint origin in EntryWalk.OriginsOf(key))
+        {
+            removed += key.RemoveRange(StreamRecords.Entry, StreamRecords.EntryName(from, origin, StreamId.Zero), StreamRecords.EntryName(to, origin, id));
+        }
+
+        return removed;
+    }
+
+    /// <summary>The rank at which each run starts, and then the number of entries.</summary>
+    private static long[] StartsOf(Key key, List<uint> origins)
+    {
+        long[] starts = new long[origins.Count + 1];
+        for (int run = 1; run <= origins.Count; run++)
+        {
+            starts[run] = run < origins.Count ? RankOf(key, origins[run], StreamId.Zero) : key.CountOf(StreamRecords.Entry);
+        }
+
+        return starts;
     }
 
     /// <summary>Finds how many of the oldest entries each run has. Each round probes every run an equal share of the rest ahead;

@@ -60,6 +60,8 @@ internal readonly record struct StreamId(UInt128 Value) : IComparable<StreamId>
         return ids;
     }
 
+    internal static StreamId Min(StreamId left, StreamId right) => left < right ? left : right;
+
     /// <summary>Reads 16 bytes, big-endian.</summary>
     internal static StreamId FromBytes(ReadOnlySpan<byte> bytes) => new(BinaryPrimitives.ReadUInt128BigEndian(bytes));
 

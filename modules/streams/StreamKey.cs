@@ -170,8 +170,18 @@ internal readonly ref struct StreamKey
     private long RemoveUnreferenced(in TrimOptions trim, EntryReferences references, long count, bool mayRunInSlices, StreamId? unseen)
     {
         var meter = new WriteMeter(_call.Keyspace);
-        (long removed, long unseenCount) = (0, unseen is null ? 0 : 1);
-        EntryWalk walk = EntryWalk.Forward(Key, StreamId.Zero, references.LastRemovable);
+        long length = Length;
+
+        // A sliced run checks each entry, because a peer's unread one may arrive meanwhile.
+        StreamId start = count < OldestEntries.RankedFrom || _call.Keyspace.IsSliced ? StreamId.Zero : EndOfUnreferenced(trim, references, count);
+        (long removed, long unseenCount) = (start == StreamId.Zero ? 0 : OldestEntries.RemoveBelow(Key, start), unseen is null ? 0 : 1);
+        if (Length > length - removed && _call.Keyspace.TryRunInSlices())
+        {
+            // The engine could not write a range tombstone, and has deferred the removal.
+            return 0;
+        }
+
+        EntryWalk walk = EntryWalk.Forward(Key, start, references.LastRemovable);
         List<(uint Origin, StreamId Id)> going = [];
         while (removed + going.Count < count && walk.MoveNext() && (trim.Strategy != TrimStrategy.MinId || walk.Id < trim.MinId))
         {
@@ -218,6 +228,13 @@ internal readonly ref struct StreamKey
         }
 
         return removed + RemoveAll(going);
+    }
+
+    /// <summary>The entries below this ID can go as a range: the trim covers them, and no group refers to them.</summary>
+    private StreamId EndOfUnreferenced(in TrimOptions trim, EntryReferences references, long count)
+    {
+        StreamId end = StreamId.Min(references.FindFirst(), trim.Strategy == TrimStrategy.MinId ? trim.MinId : StreamId.Max);
+        return OldestEntries.CountBelow(Key, end) <= count ? end : StreamId.Min(end, OldestEntries.IdAfter(Key, count));
     }
 
     /// <summary>Whether an entry with an id is there.</summary>

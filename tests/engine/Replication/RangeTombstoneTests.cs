@@ -266,6 +266,29 @@ public sealed class RangeTombstoneTests
     }
 
     [TestMethod]
+    public async Task XtrimAcked_OverSeveralOrigins_KeepsALateEntry()
+    {
+        await using var sites = new Sites(3, Settings);
+        sites.C.Run("XADD k 2500-1 late v");
+        for (int id = 1; id <= 3000; id++)
+        {
+            sites.All[id % 2].Run($"XADD k {id} f v");
+        }
+
+        Sites.Pull(sites.A, sites.B);
+        sites.A.Run("XGROUP CREATE k g 0");
+        sites.A.Run("XREADGROUP GROUP g c NOACK STREAMS k >");
+        sites.PullAll();
+
+        Assert.AreEqual(Resp.Integer(1200), sites.A.Run("XTRIM k MAXLEN 1801 ACKED"));
+        Assert.Contains("\n1201-0\r", sites.A.Run("XRANGE k - + COUNT 1"));
+        Assert.AreEqual(Resp.Integer(1800), sites.A.Run("XTRIM k MAXLEN 0 ACKED"));
+        sites.PullAll();
+
+        sites.AssertAll(Resp.Array(Resp.Array(Resp.Bulk("2500-1"), Resp.Bulks("late", "v"))), "XRANGE k - +");
+    }
+
+    [TestMethod]
     public async Task XtrimAcked_OfMoreThanACallMayHold_KeepsWhatGroupsNeed()
     {
         await using var sites = new Sites(1, new RunnerSettings(MemoryMax: 1 << 20));

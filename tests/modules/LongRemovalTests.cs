@@ -1,0 +1,70 @@
+using Marekvs.Abstractions.Cluster;
+using Marekvs.Testing;
+
+namespace Marekvs.Modules.Tests;
+
+/// <summary>Array ranges, and stream trims that regard groups, do not visit each element that they remove.</summary>
+[TestClass]
+public sealed class LongRemovalTests
+{
+    private const int Count = 6000;
+    private const string Array = "ARINSERT k v#";
+    private const string Stream = "XADD k # f v";
+    private const string Pending = "XGROUP CREATE k g 5000; XREADGROUP GROUP g c COUNT 2 STREAMS k >; XGROUP SETID k g 5010";
+
+    public static IEnumerable<(string Fill, string Setup, string Command, string Reply, string Read, string Shown)> Cases =>
+    [
+        (Array, "EXISTS k", "ARDELRANGE k 5001 2", ":5000\r\n", "ARSCAN k 1 9000 LIMIT 2", ":5002\r\n"),
+        (Array, "EXISTS k", "ARDELRANGE k 0 2999 3001 18446744073709551614", ":5999\r\n", "ARLEN k", ":3001\r\n"),
+        (Stream, "XGROUP CREATE k g $", "XTRIM k MAXLEN 10 ACKED", ":5990\r\n", "XRANGE k - + COUNT 1", "\n5991-0"),
+        (Stream, "XGROUP CREATE k g $; XGROUP CREATE k h 5500", "XTRIM k MAXLEN 0 ACKED", ":5500\r\n", "XRANGE k - + COUNT 1", "\n5501-0"),
+        (Stream, Pending, "XTRIM k MAXLEN 0 ACKED", ":5008\r\n", "XRANGE k - + COUNT 1", "\n5001-0"),
+        (Stream, Pending, "XTRIM k MAXLEN 997 ACKED", ":5003\r\n", "XRANGE k 5003 + COUNT 1", "\n5006-0"),
+        (Stream, Pending, "XTRIM k MINID ~ 5900 LIMIT 4500 ACKED", ":4500\r\n", "XRANGE k - + COUNT 1", "\n4501-0"),
+        (Stream, Pending, "XTRIM k MINID 5002 DELREF", ":5001\r\n", "XPENDING k g", ":1\r\n$6\r\n5002-0"),
+        (Stream, $"{Pending}; XCLAIM k g c 0 1 FORCE; XDEL k 1", "XADD k MAXLEN 0 ACKED 7000 f v", "$6\r\n7000-0\r\n", "XLEN k", ":993\r\n"),
+        (Stream, "XGROUP CREATE k g 0", "XADD k MAXLEN 0 DELREF 7000 f v", "$6\r\n7000-0\r\n", "XLEN k", ":0\r\n"),
+    ];
+
+    public static IEnumerable<(string Fill, string Setup, string Command, string Reply, string Read, string Shown)> SlicedCases =>
+        [.. Cases.Where(static one => one.Fill == Stream), (Array, "ARDEL k 0", "ARDELRANGE k 1 9000", ":5999\r\n", "EXISTS k", ":0\r\n")];
+
+    [TestMethod]
+    [DynamicData(nameof(Cases))]
+    public async Task Removal_IsARangeTombstone(string fill, string setup, string command, string reply, string read, string shown)
+    {
+        await using KeyspaceRunner node = await OpenAsync(new RunnerSettings(), fill, setup);
+        long journaled = ((IReplica)node.Keyspace).Journal.OwnEnd;
+
+        Assert.AreEqual(reply, node.Run(command));
+
+        Assert.IsLessThan(Count, ((IReplica)node.Keyspace).Journal.OwnEnd - journaled);
+        Assert.Contains(shown, node.Run(read));
+        await node.CrashAsync();
+        Assert.Contains(shown, node.Run(read));
+    }
+
+    /// <summary>The streams are trimmed as beside an older node. The array loses its cursor too, which cannot wait for a sweep.</summary>
+    [TestMethod]
+    [DynamicData(nameof(SlicedCases))]
+    public async Task Removal_WithoutARangeTombstone_GivesTheSameInSlices(string fill, string setup, string command, string reply, string read, string shown)
+    {
+        await using KeyspaceRunner node = await OpenAsync(new RunnerSettings(MemoryMax: 8 << 20) { NegotiatesKinds = fill == Stream }, fill, setup);
+
+        Assert.AreEqual(reply, node.Run(command));
+
+        Assert.Contains(shown, node.Run(read));
+    }
+
+    private static async Task<KeyspaceRunner> OpenAsync(RunnerSettings settings, string fill, string setup)
+    {
+        KeyspaceRunner node = ModuleSet.Open(settings);
+        foreach (string line in Enumerable.Range(1, Count).Select(i => fill.Replace("#", $"{i}", StringComparison.Ordinal)).Concat(setup.Split("; ")))
+        {
+            Assert.DoesNotStartWith("-", node.Run(line));
+        }
+
+        await node.Keyspace.ReloadAsync();
+        return node;
+    }
+}
