@@ -68,11 +68,11 @@ internal sealed class RunDivision(KeyspaceData data, ColdReader reader, ElementP
                 bool isValid = page is not null && request.TrimVersion == first.Elements.TrimVersion && run.Low == request.Bound;
                 if ((first.Elements.ResidentRanges.Find(run.Low, reverse: false) ?? (isValid ? page : null)) is { } known)
                 {
-                    run = runs.Find(ElementRanks.Divide(first.Elements, runs, run, known));
+                    run = runs.Find(RunCuts.Divide(first.Elements, runs, run, known));
                     shard.MarkDirty(first.Entry);
                 }
 
-                if (pages == PagesMax || !ElementRanks.IsLong(runs, run))
+                if (pages == PagesMax || !RunCuts.IsLong(runs, run))
                 {
                     return;
                 }
