@@ -27,7 +27,7 @@ internal sealed class CallPages(KeyspaceData data, ColdReader reader, ColdNeeds 
         direct.IsActive ? ElementPageCache.BytesAtLeast : (int)Math.Min(direct.Allowance, Supplies.ElementPages.BytesFor(entry.Elements!)));
 
     /// <summary>As the other; what is missing is asked for up to a size.</summary>
-    public ElementPage? Find(KeyEntry entry, byte tag, byte[] bound, bool reverse, int bytes)
+    public ElementPage? Find(KeyEntry entry, byte tag, byte[] bound, bool reverse, int bytes, int rows = int.MaxValue)
     {
         Collection elements = entry.Elements!;
         ElementPage? page = direct.IsActive ? null : Supplies.ElementPages.Find(elements, bound, reverse);
@@ -36,7 +36,7 @@ internal sealed class CallPages(KeyspaceData data, ColdReader reader, ColdNeeds 
             return page;
         }
 
-        var request = new ElementPageRequest(entry, elements, elements.Generation, elements.TrimVersion, tag, bound, reverse, bytes);
+        var request = new ElementPageRequest(entry, elements, elements.Generation, elements.TrimVersion, tag, bound, reverse, bytes) { RowsMax = rows };
         if (direct.IsActive)
         {
             return direct.ReadPage(request);

@@ -57,8 +57,8 @@ internal sealed class PagedCursor : RecordCursor
         return new PagedCursor(call, entry, tag, bound, reverse, fromEnd);
     }
 
-    /// <summary>As <see cref="CallPages.Find(KeyEntry, byte, byte[], bool, int)"/>, but uses and extends the resident ranges.</summary>
-    public static ElementPage? FindPage(EngineCall call, KeyEntry entry, byte tag, byte[] bound, bool reverse, int? bytes = null)
+    /// <summary>As <see cref="CallPages.Find(KeyEntry, byte, byte[], bool, int, int)"/>, but uses and extends the resident ranges.</summary>
+    public static ElementPage? FindPage(EngineCall call, KeyEntry entry, byte tag, byte[] bound, bool reverse, int? bytes = null, int rows = int.MaxValue)
     {
         Collection elements = entry.Elements!;
         if (elements.ResidentRanges.Find(bound, reverse) is { } resident)
@@ -69,7 +69,7 @@ internal sealed class PagedCursor : RecordCursor
         // Only the first miss of a run asks for a growing page: a command may start hundreds of walks.
         ElementPage? page = bytes is null && call.Needs.IsEmpty
             ? call.Pages.Find(entry, tag, bound, reverse)
-            : call.Pages.Find(entry, tag, bound, reverse, bytes ?? ElementPageCache.BytesAtLeast);
+            : call.Pages.Find(entry, tag, bound, reverse, bytes ?? ElementPageCache.BytesAtLeast, rows);
 
         // After a miss, memory may hold writes over stored elements that were taken for absent.
         if (page is { IsExamined: false } && call.Needs.IsEmpty)

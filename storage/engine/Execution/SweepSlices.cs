@@ -10,7 +10,7 @@ internal sealed class SweepSlices(KeyspaceData data, ColdReader reader, ChangeCo
     /// <summary>The bytes of the elements that are removed while a lock is held.</summary>
     public const int BytesMax = 1024 * 1024;
 
-    private const int PageBytesMax = 64 * 1024;
+    private const int PageBytes = 64 * 1024;
 
     private const int LengthMax = 256;
 
@@ -159,8 +159,7 @@ internal sealed class SweepSlices(KeyspaceData data, ColdReader reader, ChangeCo
         next = null;
 
         // The next slice would read the rest of a longer page again.
-        int pageBytes = (int)Math.Min(PageBytesMax, Length * Math.Max(ElementReader.RowCost, entry.Elements!.AverageBytes));
-        ElementPage? page = entry.Elements.IsPaged ? PagedCursor.FindPage(call, entry, from[0], from, reverse: false, pageBytes) : null;
+        ElementPage? page = entry.Elements!.IsPaged ? PagedCursor.FindPage(call, entry, from[0], from, reverse: false, PageBytes, Length) : null;
         if (!call.Needs.IsEmpty)
         {
             return count;

@@ -49,6 +49,9 @@ internal sealed record ElementPageRequest(
     int Bytes,
     byte[]? End = null)
 {
+    /// <summary>The page also ends after so many rows.</summary>
+    public int RowsMax { get; init; } = int.MaxValue;
+
     /// <summary>Where the page of a walk ends at the latest: the store need not be read further.</summary>
     public byte[]? Limit { get; } = End ?? Elements.ResidentRanges.NextAfter(Tag, Bound, Reverse);
 }

@@ -51,7 +51,7 @@ internal sealed class ElementReader(IStore store, HeapRoom room)
                 granted += HeapRoom.AskFrom;
             }
 
-            if (bytes >= request.Bytes)
+            if (bytes >= request.Bytes || rows.Count == request.RowsMax)
             {
                 low = request.Reverse ? [.. scan.Key[prefix..], 0] : low;
                 high = request.Reverse ? high : scan.Key[prefix..].ToArray();
