@@ -172,7 +172,7 @@ internal static class ClaimCommands
 
         // What was removed from the stream is no longer pending either, however short it has been.
         return (!exists || isIdle) &&
-            TryGive(call, stream, consumer, name, options.DeliveredAt, options.Deliveries, options.JustId, options.Forces);
+            TryGive(call, stream, consumer, name, options.DeliveredAt, options.Deliveries, options.JustId, forces: options.Forces && !isPending);
     }
 
     /// <summary>Gives a pending entry to a consumer and answers with it; one that was removed is no longer pending.

@@ -35,8 +35,8 @@ internal static class ReleaseCommand
 
             foreach (byte[] name in names)
             {
-                ulong deliveries = PendingEntry.Find(stream.Key, name)?.Deliveries ?? 0;
-                PendingEntry.Release(stream.Key, name, options.DeliveriesAfter(deliveries), options.Forces);
+                PendingEntry? pending = PendingEntry.Find(stream.Key, name);
+                PendingEntry.Release(stream.Key, name, options.DeliveriesAfter(pending?.Deliveries ?? 0), mayCreate: options.Forces && pending is null);
             }
 
             released += names.Count > 0 ? 1 : 0;

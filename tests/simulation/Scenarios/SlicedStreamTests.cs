@@ -13,7 +13,9 @@ public sealed class SlicedStreamTests
     [TestMethod]
     [DataRow("XCLAIM s # new 0 % JUSTID", false)]
     [DataRow("XCLAIM s # new 0 % JUSTID", true)]
+    [DataRow("XCLAIM s # new 0 % JUSTID FORCE", false)]
     [DataRow("XNACK s # FAIL IDS 100 %", false)]
+    [DataRow("XNACK s # FAIL IDS 100 % FORCE", false)]
     [DataRow("XREADGROUP GROUP # c STREAMS s 0", false)]
     [DataRow("XREADGROUP GROUP # new CLAIM 0 STREAMS s >", false)]
     public void AcknowledgementOfAPeer_DuringTheCommand_IsNotUndone(string command, bool losesPower)
