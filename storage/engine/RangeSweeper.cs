@@ -37,9 +37,7 @@ internal sealed class RangeSweeper(KeyspaceData data, SweepSlices slices, Keyspa
     private readonly Lock _sweeping = new();
     private readonly Lock _lock = new();
     private readonly ManualResetEventSlim _stopped = new(initialState: false, spinCount: 0);
-    private readonly List<(KeyEntry Entry, byte[] Suffix)> _emptied = [];
     private readonly SweepCollection _collection = new();
-    private long _emptiedNameBytes;
     private Task? _thread;
     private bool _hasBegun;
 
@@ -170,19 +168,13 @@ internal sealed class RangeSweeper(KeyspaceData data, SweepSlices slices, Keyspa
             }
 
             if (sweep.NeedsCheckpoint || data.Memory.FillsBatch(data.ShardOf(sweep.Partition), sweep.Partition) ||
-                _emptied.Count >= BatchLength || _emptiedNameBytes >= data.Memory.WorkingBytes / 2)
+                slices.Emptied.Count >= BatchLength || slices.Emptied.NameBytes >= data.Memory.WorkingBytes / 2)
             {
                 Store();
                 sweep.NeedsCheckpoint = false;
             }
 
-            int before = _emptied.Count;
-            bool hasRead = slices.Run(sweep, _emptied);
-            for (int i = before; i < _emptied.Count; i++)
-            {
-                _emptiedNameBytes += _emptied[i].Suffix.Length;
-            }
-
+            bool hasRead = slices.Run(sweep);
             Pause(sweep.Partition, isOnDisk: hasRead);
             if (sweep.Tombstone.IsSwept)
             {
@@ -192,14 +184,12 @@ internal sealed class RangeSweeper(KeyspaceData data, SweepSlices slices, Keyspa
 
             if (data.RangeSweeps.IsEmpty)
             {
-                if (_emptied.Count >= EmptiedMin)
+                if (slices.Emptied.Count >= EmptiedMin)
                 {
                     Store();
                 }
 
-                _emptied.Clear();
-                _emptied.TrimExcess();
-                _emptiedNameBytes = 0;
+                slices.Emptied = default;
             }
         }
     }
@@ -222,31 +212,11 @@ internal sealed class RangeSweeper(KeyspaceData data, SweepSlices slices, Keyspa
         }
     }
 
-    /// <summary>Checkpoints the removals so far, and unloads the records that stood for them.</summary>
+    /// <summary>Checkpoints the removals so far, which unloads the records that stood for them.</summary>
     private void Store()
     {
         Checkpoint();
-        for (int i = 1; i <= _emptied.Count; i++)
-        {
-            (KeyEntry entry, byte[] suffix) = _emptied[i - 1];
-            Shard shard = data.ShardOf(entry.Partition);
-            lock (shard.Lock)
-            {
-                if (entry is { IsDropped: false, IsFlushing: false, Elements: { } elements })
-                {
-                    elements.UnloadIfRemoved(suffix);
-                    shard.Account(entry);
-                }
-            }
-
-            if (i % slices.Length == 0)
-            {
-                Pause(entry.Partition, isOnDisk: true);
-            }
-        }
-
-        _emptied.Clear();
-        _emptiedNameBytes = 0;
+        slices.Emptied = default;
         if (IsPaced)
         {
             _collection.EndBatch();
@@ -261,7 +231,7 @@ internal sealed class RangeSweeper(KeyspaceData data, SweepSlices slices, Keyspa
             return;
         }
 
-        _collection.Look(isInBatch: _emptied.Count > 0);
+        _collection.Look(isInBatch: slices.Emptied.Count > 0);
         if (isOnDisk)
         {
             data.ShardOf(partition).Queue.GiveWay();

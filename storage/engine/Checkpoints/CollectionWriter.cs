@@ -23,6 +23,7 @@ internal sealed class CollectionWriter(KeyspaceData data, KeyRows rows)
     private const int RemovedAtOnce = LeavesAtOnce * ElementNode.Fanout;
 
     private readonly List<Taken> _taken = [];
+    private readonly EmptyRecords _empty = new(data);
 
     /// <summary>Where the store had the elements of each collection before this batch.</summary>
     private readonly List<(Shard Shard, Collection Elements, bool WasBundled, ulong ObjectId)> _places = [];
@@ -86,12 +87,14 @@ internal sealed class CollectionWriter(KeyspaceData data, KeyRows rows)
     {
         _taken.Clear();
         _places.Clear();
+        _empty.Unload();
     }
 
     /// <summary>The store refused: what was written is changed again.</summary>
     public void GiveBack()
     {
         _copies.Clear();
+        _empty.Clear();
         foreach ((Shard shard, Collection elements, bool wasBundled, ulong id) in Enumerable.Reverse(_places))
         {
             lock (shard.Lock)
@@ -222,7 +225,7 @@ internal sealed class CollectionWriter(KeyspaceData data, KeyRows rows)
 
     private void TakeLeaves(KeyEntry entry, Collection elements, int leavesMax)
     {
-        foreach (ElementTree.Position at in elements.Tree.TakeDirty(leavesMax))
+        foreach (ElementTree.Position at in elements.Tree.TakeDirty(leavesMax, elements.IsPaged ? _empty.NoteLeavesOf(entry) : null))
         {
             at.Marks = at.IsEmpty ? at.Marks & ~ElementMarks.Stored : at.Marks | ElementMarks.Stored;
             if (at.IsPacked)

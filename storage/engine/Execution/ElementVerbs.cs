@@ -401,15 +401,8 @@ internal sealed class ElementVerbs(EngineCall call, CallDeltas deltas, CallEffec
     /// <summary>Finds the element of an index entry.</summary>
     public StoredElement Resolve(KeyEntry entry, RecordKind kind, byte[] indexed)
     {
-        Collection elements = entry.Elements!;
         byte[] suffix = Suffix(kind, indexed.AsSpan(1 + kind.Index!.NameOffset!.Value)).ToArray();
-        ElementTree.Position at = elements.Tree.Find(suffix);
-        if (!elements.Knows(at, suffix))
-        {
-            call.Needs.Add(new ColdElement(entry, elements, elements.Generation, suffix));
-        }
-
-        return new StoredElement(suffix, at.IsValid ? at.State : default);
+        return new StoredElement(suffix, Get(entry, suffix, out _));
     }
 
     /// <summary>Walks from a position on.</summary>

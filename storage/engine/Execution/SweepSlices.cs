@@ -8,34 +8,37 @@ namespace Marekvs.Storage.Engine.Execution;
 internal sealed class SweepSlices(KeyspaceData data, ColdReader reader, ChangeCommit changes, EngineCall call)
 {
     /// <summary>The bytes of the elements that are removed while a lock is held.</summary>
-    public const int BytesMax = 1024 * 1024;
+    private const int BytesMax = 1024 * 1024;
 
     private const int PageBytes = 64 * 1024;
-
-    private const int LengthMax = 256;
 
     /// <summary>Looking up the element of an index entry in the store takes as long as scanning about so many.</summary>
     private const int ScannedPerLookup = 4;
 
     // Reused, so that a sweep causes few collections. Methods of a list of these would also be compiled under the lock.
-    private readonly StoredElement[] _records = new StoredElement[LengthMax];
+    private readonly StoredElement[] _records = new StoredElement[LargeKeyLimits.SliceRecordsMax];
     private readonly CallTicket _ticket = new();
     private readonly SweepSurvivors _survivors = new(data, call);
 
     /// <summary>The elements that are visited while a lock is held.</summary>
-    public int Length { get; } = Math.Clamp(data.RangeSweeps.Threshold / 8, 1, LengthMax);
+    private int Length { get; } = Math.Clamp(data.RangeSweeps.Threshold / 8, 1, LargeKeyLimits.SliceRecordsMax);
+
+    /// <summary>Counts the empty records that stand for removed rows of paged collections.</summary>
+    public (int Count, long NameBytes) Emptied { get; set; }
+
+    /// <summary>The bytes of the elements that are rewritten in one step, instead of a sweep.</summary>
+    public static long BytesInOneStep(KeyspaceData data) => Math.Min(BytesMax, data.Memory.WorkingBytes / 4);
 
     /// <summary>Runs one slice, and completes the sweep after its last.</summary>
     /// <param name="sweep">The sweep.</param>
-    /// <param name="emptied">Receives the empty records that stand for removed rows of a paged collection.</param>
     /// <returns>Whether it has read the store.</returns>
     /// <exception cref="Abstractions.Storage.StorageException">The store failed.</exception>
-    public bool Run(RangeSweep sweep, List<(KeyEntry Entry, byte[] Suffix)> emptied)
+    public bool Run(RangeSweep sweep)
     {
         try
         {
             bool hasRead = false;
-            while (TryRun(sweep, emptied) is { } missing)
+            while (TryRun(sweep) is { } missing)
             {
                 reader.ReadAtOnce(missing);
                 hasRead = true;
@@ -51,7 +54,7 @@ internal sealed class SweepSlices(KeyspaceData data, ColdReader reader, ChangeCo
     }
 
     /// <returns>What has to be read first; null when the slice is done.</returns>
-    private ColdRequest? TryRun(RangeSweep sweep, List<(KeyEntry, byte[])> emptied)
+    private ColdRequest? TryRun(RangeSweep sweep)
     {
         (Shard shard, ulong hash) = (data.ShardOf(sweep.Partition), data.HashOf(sweep.Name));
         lock (shard.Lock)
@@ -76,7 +79,7 @@ internal sealed class SweepSlices(KeyspaceData data, ColdReader reader, ChangeCo
                 call.Effects.Streamed = new Stamp(1);
                 if (elements.Hidden is not { } hidden || !_survivors.AreFew(entry, hidden))
                 {
-                    Sweep(sweep, entry, elements, emptied);
+                    Sweep(sweep, entry, elements);
                 }
                 else if (_survivors.TryRebuild(entry, hidden))
                 {
@@ -94,7 +97,7 @@ internal sealed class SweepSlices(KeyspaceData data, ColdReader reader, ChangeCo
         }
     }
 
-    private void Sweep(RangeSweep sweep, KeyEntry entry, Collection elements, List<(KeyEntry, byte[])> emptied)
+    private void Sweep(RangeSweep sweep, KeyEntry entry, Collection elements)
     {
         if (elements.IsPaged && sweep.Rest.From[0] != sweep.Kind.Tag && ScannedPerLookup * sweep.Remaining > elements.CountOf(sweep.Kind.Tag))
         {
@@ -120,7 +123,7 @@ internal sealed class SweepSlices(KeyspaceData data, ColdReader reader, ChangeCo
 
         // An index leads to all leaves in turn. If most elements go, each leaf would be copied several times before it is empty.
         sweep.Uncompacted ??= isByIndex && !elements.IsPaged && 2 * sweep.Tombstone.Count > elements.CountOf(sweep.Kind.Tag) ? entry : null;
-        int removed = Remove(sweep, entry, count, emptied);
+        int removed = Remove(sweep, entry, count);
         (elements.Hidden, sweep.Remaining, sweep.Refusal) = (hidden, sweep.Remaining - removed, null);
         if (elements.IsPaged && removed == count)
         {
@@ -188,7 +191,7 @@ internal sealed class SweepSlices(KeyspaceData data, ColdReader reader, ChangeCo
     }
 
     /// <returns>The number of elements that are gone.</returns>
-    private int Remove(RangeSweep sweep, KeyEntry entry, int count, List<(KeyEntry, byte[])> emptied)
+    private int Remove(RangeSweep sweep, KeyEntry entry, int count)
     {
         (Collection elements, CallEffects effects, int removed) = (entry.Elements!, call.Effects, 0);
         try
@@ -207,7 +210,7 @@ internal sealed class SweepSlices(KeyspaceData data, ColdReader reader, ChangeCo
 
             for (int step = 0; elements.IsPaged && step < effects.Steps.Count; step++)
             {
-                emptied.Add((entry, effects.SuffixOf(effects.Steps[step]).ToArray()));
+                Emptied = (Emptied.Count + 1, Emptied.NameBytes + effects.SuffixOf(effects.Steps[step]).Length);
             }
 
             return removed;

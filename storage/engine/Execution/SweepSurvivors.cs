@@ -22,7 +22,7 @@ internal sealed class SweepSurvivors(KeyspaceData data, EngineCall call)
     {
         Collection elements = entry.Elements!;
         List<StoredElement> survivors = [];
-        long room = Math.Min(SweepSlices.BytesMax, data.Memory.WorkingBytes / 4);
+        long room = SweepSlices.BytesInOneStep(data);
         foreach (StoredElement survivor in StoredKindsOf(elements).SelectMany(kind => Walk(entry, kind!, hidden)))
         {
             room -= survivor.Suffix.Length + survivor.State.Cost;

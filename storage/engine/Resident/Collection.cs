@@ -326,15 +326,26 @@ internal sealed class Collection(KeyTypeCatalog types, ElementTree? tree = null)
         Tree.Remove(Tree.Find(suffix));
     }
 
-    /// <summary>Unloads the empty record of an element that the store has removed too. Not while the key is being written to it.</summary>
-    public void UnloadIfRemoved(byte[] suffix)
+    /// <summary>Unloads the empty records whose rows the store has deleted, within a leaf's length from a suffix on. The collection is
+    /// paged, and is not being written to the store.</summary>
+    public void UnloadEmpty(byte[] from)
     {
-        if (IsPaged && Tree.Find(suffix) is { IsValid: true, IsEmpty: true } at && !at.Has(ElementMarks.Dirty) && _pins?.Has(suffix) != true)
+        ElementTree.Position at = Tree.Seek(from);
+        for (int i = 0; i < ElementNode.Fanout && at.IsValid; i++)
         {
-            Tree.Remove(at);
-            _takenCount = Math.Min(_takenCount, Tree.Count);
-            TrimVersion += Volatile.Read(ref Scans) > 0 ? 1 : 0;
+            if (at.IsEmpty && !at.Has(ElementMarks.Dirty) && at.Suffix is var suffix && _pins?.Has(suffix) != true)
+            {
+                Tree.Remove(at);
+                TrimVersion += Volatile.Read(ref Scans) > 0 ? 1 : 0;
+                at = Tree.Seek(suffix);
+            }
+            else
+            {
+                at = at.Next();
+            }
         }
+
+        _takenCount = Math.Min(_takenCount, Tree.Count);
     }
 
     /// <summary>Takes back all that was added to a resident collection without elements.</summary>

@@ -248,8 +248,9 @@ internal sealed partial class ElementTree
 
     /// <summary>Walks changed elements, which from then on count as taken. The tree does not change meanwhile.</summary>
     /// <param name="leavesMax">Leaves to walk through, those that changed first.</param>
-    public IEnumerable<Position> TakeDirty(int leavesMax = int.MaxValue) =>
-        _root is null ? TakePackedDirty() : TakeDirtyLeaves(leavesMax);
+    /// <param name="firstEmpty">Gets the suffix of the first empty record in each of them.</param>
+    public IEnumerable<Position> TakeDirty(int leavesMax = int.MaxValue, Action<byte[]>? firstEmpty = null) =>
+        _root is null ? TakePackedDirty() : TakeDirtyLeaves(leavesMax, firstEmpty);
 
     private IEnumerable<Position> TakePackedDirty()
     {
@@ -263,7 +264,7 @@ internal sealed partial class ElementTree
         }
     }
 
-    private IEnumerable<Position> TakeDirtyLeaves(int leavesMax)
+    private IEnumerable<Position> TakeDirtyLeaves(int leavesMax, Action<byte[]>? firstEmpty)
     {
         // In order, as far as that is cheap: it spares the store a random walk.
         int taken = Math.Min(leavesMax, _leaves.Dirty.Count);
@@ -273,8 +274,15 @@ internal sealed partial class ElementTree
         foreach (ElementLeaf leaf in leaves)
         {
             leaf.MarkClean();
+            Action<byte[]>? empty = firstEmpty;
             for (int i = 0; i < leaf.Count; i++)
             {
+                if (empty is not null && new Position(leaf, i) is { IsEmpty: true } at)
+                {
+                    empty(at.Suffix);
+                    empty = null;
+                }
+
                 if ((leaf.MarksAt(i) & ElementMarks.Dirty) != 0)
                 {
                     leaf.MarksAt(i) &= ~ElementMarks.Dirty;

@@ -10,6 +10,9 @@ internal readonly struct LargeKeyLimits(int? records, int? sentWholeBytes = null
     /// <summary>The memory that a call needs for each record that it writes, besides the record's bytes.</summary>
     public const int RecordCost = 256;
 
+    /// <summary>The records that a sweep or a sliced command changes while it holds a lock. They take a few milliseconds.</summary>
+    public const int SliceRecordsMax = 256;
+
     private const int SlicesPerLargeKey = 16;
     private const int SlicesInWorkingMemory = 4;
     private const int WholeValueCopies = 4;
