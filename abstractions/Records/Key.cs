@@ -177,6 +177,13 @@ public readonly ref struct Key
     /// <param name="ranks">The elements, all of which exist.</param>
     public void RemoveRange(RecordKind kind, ElementRange ranks) => RangeRemoval.ByRank(_call, this, kind, ranks);
 
+    /// <summary>Removes the elements between two names, with a range tombstone even if the command runs in slices. It then also removes
+    /// what other nodes add to the range meanwhile, and its own reads still see the elements.</summary>
+    /// <param name="kind">A record kind, or the kind of an index, that <see cref="RecordKind.HasRanges"/>.</param>
+    /// <param name="from">The first name, inclusive; empty for the beginning.</param>
+    /// <param name="to">The last name, exclusive; empty for the end.</param>
+    public void ClearRange(RecordKind kind, ReadOnlySpan<byte> from, ReadOnlySpan<byte> to) => _call.ClearRange(this, kind, from, to);
+
     /// <summary>
     /// Changes what an element says without making it anew: it keeps the dot it came under, so whoever removes it
     /// elsewhere at the same time has removed it for good.

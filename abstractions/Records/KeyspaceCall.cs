@@ -322,8 +322,15 @@ public abstract class KeyspaceCall
     /// <param name="walk">Stands on the element.</param>
     public abstract void RemoveAt(Key key, RecordKind kind, ElementCursor walk);
 
+    /// <summary>See <see cref="Key.ClearRange"/>.</summary>
+    /// <param name="key">The key.</param>
+    /// <param name="kind">The kind or index whose order the range follows.</param>
+    /// <param name="from">The first name, inclusive.</param>
+    /// <param name="to">The last name, exclusive.</param>
+    public virtual void ClearRange(Key key, RecordKind kind, ReadOnlySpan<byte> from, ReadOnlySpan<byte> to) => key.RemoveRange(kind, from, to);
+
     /// <summary>Whether the call lacks data, so that it will be rolled back and run again.</summary>
-    protected internal virtual bool HasMissed => false;
+    public virtual bool HasMissed => false;
 
     /// <summary>The number of elements from which <see cref="WriteRangeTombstone"/> is used to remove a range.</summary>
     /// <param name="key">The key.</param>

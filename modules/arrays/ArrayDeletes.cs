@@ -6,9 +6,6 @@ namespace Marekvs.Modules.Arrays;
 /// <summary>ARDEL and ARDELRANGE.</summary>
 internal static class ArrayDeletes
 {
-    /// <summary>The engine bounds the memory of each range, but not that of their sum.</summary>
-    private const int UnmeteredRangesMax = 2;
-
     internal static Reply Delete(in CommandCall call)
     {
         if (!ArrayIndex.AreAll(call.Args))
@@ -56,11 +53,11 @@ internal static class ArrayDeletes
             return Finish(call, array, before, before, "ardelrange");
         }
 
-        var meter = new WriteMeter(call.Keyspace);
+        var meter = WriteMeter.ForTrim(call.Keyspace);
         long removed = 0;
         foreach (SlotRange range in ranges)
         {
-            removed += ranges.Count <= UnmeteredRangesMax ? array.Remove(range) : array.Remove(range, ref meter);
+            removed += array.Remove(range, ref meter);
         }
 
         return meter.IsDeferred ? Reply.None : Finish(call, array, before, removed, "ardelrange");

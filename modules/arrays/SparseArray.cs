@@ -55,19 +55,8 @@ internal readonly ref struct SparseArray(Key key)
         _key.Remove(ArrayRecords.Element, ArrayIndex.Encode(index, stackalloc byte[ArrayIndex.Bytes]));
 
     /// <returns>The number of elements removed.</returns>
-    internal long Remove(SlotRange range, ref WriteMeter meter)
-    {
-        (long removed, long count) = (0, Count);
-        for (ElementWalk walk = Walk(range); removed < count && walk.MoveNext() && meter.TryAdd(walk.Value.Length); removed++)
-        {
-            _key.RemoveAt(ArrayRecords.Element, walk.Elements);
-        }
-
-        return removed;
-    }
-
-    /// <summary>The same with a range tombstone, if they are many.</summary>
-    internal long Remove(SlotRange range) => _key.RemoveRange(
+    internal long Remove(SlotRange range, ref WriteMeter meter) => meter.RemoveRange(
+        _key,
         ArrayRecords.Element,
         ArrayIndex.Encode(range.Low, stackalloc byte[ArrayIndex.Bytes]),
         ArrayIndex.Encode(range.High + 1, stackalloc byte[ArrayIndex.Bytes]));

@@ -126,7 +126,7 @@ internal static class JsonUpdates
     {
         JsonNode root = JsonKey.Open(call, 1, out Key key) ?? throw NoKey();
         using var matches = WriteTargets.Distinct(key, path, root);
-        var editor = new JsonEditor(call.Keyspace);
+        JsonEditor editor = removals is null ? new JsonEditor(call.Keyspace) : JsonEditor.ForTrim(call.Keyspace);
         RespWriter writer = call.Writer;
         (int mark, long count) = (writer.Length, 0);
         void answer(Key key, JsonNode node, Update run)

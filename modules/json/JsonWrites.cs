@@ -110,7 +110,7 @@ internal static class JsonWrites
     {
         AtMost(call, 3);
         JsonPath path = PathAt(call, 2);
-        var editor = new JsonEditor(call.Keyspace);
+        var editor = JsonEditor.ForTrim(call.Keyspace);
         JsonNode? root = JsonKey.Open(call, 1, out Key key);
         using var matches = WriteTargets.Outermost(key, path, root);
         matches.ForEach(key, editor, editor.Remove);
@@ -123,7 +123,7 @@ internal static class JsonWrites
         AtMost(call, 3);
         JsonPath path = PathAt(call, 2);
         JsonNode root = JsonKey.Open(call, 1, out Key key) ?? throw NoKey();
-        var editor = new JsonEditor(call.Keyspace);
+        var editor = JsonEditor.ForTrim(call.Keyspace);
         long cleared = 0;
         using var matches = WriteTargets.Outermost(key, path, root);
         matches.ForEach(key, editor, (key, node) =>

@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Marekvs.Abstractions.Records;
 
 namespace Marekvs.Modules.Streams;
@@ -18,6 +19,9 @@ internal enum ReferencePolicy
 /// <summary>The groups of a stream, as far as a policy makes them matter to who removes entries.</summary>
 internal readonly ref struct EntryReferences
 {
+    /// <summary>Fewer entries are looked up. A scan may have to read past many acknowledged ones.</summary>
+    private const int ScannedFrom = 16;
+
     private readonly KeyspaceCall _call;
     private readonly Key _key;
     private readonly GroupSequence _waitedFor;
@@ -40,9 +44,6 @@ internal readonly ref struct EntryReferences
             _cleared = new GroupSequence(key);
         }
     }
-
-    /// <summary>Whether no group matters.</summary>
-    internal bool IsEmpty => _waitedFor.IsEmpty && _cleared.IsEmpty;
 
     /// <summary>Every entry beyond this id has to stay.</summary>
     internal StreamId LastRemovable { get; } = StreamId.Max;
@@ -88,6 +89,23 @@ internal readonly ref struct EntryReferences
         return false;
     }
 
+    /// <summary>The same for entries in the order of their IDs.</summary>
+    internal void MarkHeld(List<VisitedEntry> entries)
+    {
+        Span<VisitedEntry> all = CollectionsMarshal.AsSpan(entries);
+        bool scans = entries.Count >= ScannedFrom;
+        foreach (StreamGroup group in _waitedFor)
+        {
+            HashSet<(uint, StreamId)>? pending = scans ? [.. group.PendingAmong(_key, entries)] : null;
+            foreach (ref VisitedEntry entry in all)
+            {
+                entry.IsHeld = entry.IsHeld || (pending is null
+                    ? group.Needs(_key, entry.Origin, entry.Id)
+                    : pending.Contains((entry.Origin, entry.Id)) || group.Progress.Awaits(entry.Origin, entry.Id));
+            }
+        }
+    }
+
     /// <summary>Whether a group is not done with an id, be there an entry of it or not.</summary>
     internal bool Hold(StreamId id)
     {
@@ -113,13 +131,30 @@ internal readonly ref struct EntryReferences
     /// <summary>An entry goes.</summary>
     /// <param name="id">Its ID.</param>
     /// <param name="tryAdd">Counts the bytes of each reference that is removed, and may stop the removal.</param>
-    internal void Drop(StreamId id, Predicate<int>? tryAdd = null)
+    internal void Drop(StreamId id, Predicate<int> tryAdd)
     {
         foreach (StreamGroup group in _cleared)
         {
-            if (group.Acknowledge(_call, _key, id) && tryAdd?.Invoke(group.Name.Length) == false)
+            if (group.Acknowledge(_call, _key, id) && !tryAdd(group.Name.Length))
             {
                 return;
+            }
+        }
+    }
+
+    /// <summary>The same for entries in the order of their IDs.</summary>
+    internal void Drop(List<VisitedEntry> entries, Predicate<int> tryAdd)
+    {
+        foreach (StreamGroup group in _cleared)
+        {
+            foreach ((uint origin, StreamId id) in group.PendingAmong(_key, entries))
+            {
+                if (!tryAdd(group.Name.Length))
+                {
+                    return;
+                }
+
+                group.Acknowledge(_call, _key, StreamRecords.PendingName(group.Prefix, id, origin));
             }
         }
     }

@@ -79,7 +79,7 @@ internal static class GroupCommands
             return Reply.Integer(0);
         }
 
-        if (!new WriteMeter(call.Keyspace).TryAdd(bytes: 0, group.PendingCount(stream.Key) + group.ConsumerCount(stream.Key)))
+        if (!WriteMeter.ForTrim(call.Keyspace).TryAdd(bytes: 0, group.PendingCount(stream.Key) + group.ConsumerCount(stream.Key)))
         {
             return Reply.None;
         }
@@ -112,7 +112,7 @@ internal static class GroupCommands
         }
 
         return StreamConsumer.Find(stream.Key, group!, call.Args[4]) is not { } consumer ? Reply.Integer(0)
-            : !new WriteMeter(call.Keyspace).TryAdd(bytes: 0, consumer.PendingCount(stream.Key)) ? Reply.None
+            : !WriteMeter.ForTrim(call.Keyspace).TryAdd(bytes: 0, consumer.PendingCount(stream.Key)) ? Reply.None
             : Done(call, stream, "xgroup-delconsumer", Reply.Integer(consumer.Delete(stream.Key, call.Keyspace.IsSliced)));
     }
 

@@ -52,7 +52,7 @@ internal static class StreamEntries
         // a range is found by ranks that lack the new entry. It only trims then, and the command runs again.
         if (call.Keyspace.IsSliced && !(options.Trim.ConcernsGroups && (call.Keyspace.IsAlone || options.Id.HasMilliseconds)))
         {
-            NotifyTrim(call, stream, stream.Trim(options.Trim, mayRunInSlices: false));
+            NotifyTrim(call, stream, stream.Trim(options.Trim.BeforeAppend));
             call.Keyspace.RunAgainAfterSlices();
             return Reply.None;
         }
@@ -66,10 +66,9 @@ internal static class StreamEntries
         call.Keyspace.Notify(KeyspaceEvents.Stream, "xadd", stream.Key.Name);
 
         // A second approximate trim would exceed its LIMIT.
-        bool isTrimmed = call.Keyspace.HasRunInSlices;
-        if (!(isTrimmed && options.Trim.IsApproximate))
+        if (!(call.Keyspace.HasRunInSlices && options.Trim.IsApproximate))
         {
-            NotifyTrim(call, stream, stream.Trim(options.Trim, mayRunInSlices: !isTrimmed, unseen: call.Keyspace.IsSliced ? id : null));
+            NotifyTrim(call, stream, stream.Trim(options.Trim, unseen: call.Keyspace.IsSliced ? id : null));
         }
 
         EntryFields.Answer(call.Writer, id);
@@ -118,7 +117,7 @@ internal static class StreamEntries
             return Reply.WrongType;
         }
 
-        long removed = stream.Trim(trim, mayRunInSlices: true);
+        long removed = stream.Trim(trim);
         NotifyTrim(call, stream, removed);
         return Reply.Integer(removed);
     }

@@ -171,6 +171,33 @@ internal sealed class StreamGroup
         return names;
     }
 
+    /// <summary>What is pending under the IDs of some entries, which are in the order of those.</summary>
+    internal List<(uint Origin, StreamId Id)> PendingAmong(Key key, List<VisitedEntry> entries)
+    {
+        List<(uint, StreamId)> found = [];
+        ElementCursor? walk = null;
+        for (int next = 0; next < entries.Count && (walk ??= ScanPending(key, entries[next].Id)).MoveNext() && IsPending(walk);)
+        {
+            StreamId id = StreamRecords.PendingId(walk.Element);
+            while (next < entries.Count && entries[next].Id < id)
+            {
+                next++;
+            }
+
+            if (next < entries.Count && entries[next].Id == id)
+            {
+                found.Add((StreamRecords.PendingOrigin(walk.Element), id));
+            }
+            else
+            {
+                // Any number of deleted entries may be pending before the next one.
+                walk = null;
+            }
+        }
+
+        return found;
+    }
+
     /// <summary>Ends that an entry is pending.</summary>
     /// <returns>False when it was not.</returns>
     internal bool Acknowledge(KeyspaceCall call, Key key, StreamId id)
@@ -178,22 +205,28 @@ internal sealed class StreamGroup
         List<byte[]> pending = PendingWith(key, id);
         foreach (byte[] name in pending)
         {
-            if (IsAhead(key, name))
-            {
-                // It is still to be given, and a final removal would say that it was.
-                key.Remove(StreamRecords.Pending, name);
-                continue;
-            }
-
-            // A claim elsewhere that has not heard of it comes too late.
-            key.RemoveFinally(StreamRecords.Pending, name);
-            if (!call.IsAlone)
-            {
-                Vouch(key, StreamRecords.PendingOrigin(name), call.Origin);
-            }
+            Acknowledge(call, key, name);
         }
 
         return pending.Count > 0;
+    }
+
+    /// <summary>The same by the name of a pending record.</summary>
+    internal void Acknowledge(KeyspaceCall call, Key key, byte[] name)
+    {
+        if (IsAhead(key, name))
+        {
+            // It is still to be given, and a final removal would say that it was.
+            key.Remove(StreamRecords.Pending, name);
+            return;
+        }
+
+        // A claim elsewhere that has not heard of it comes too late.
+        key.RemoveFinally(StreamRecords.Pending, name);
+        if (!call.IsAlone)
+        {
+            Vouch(key, StreamRecords.PendingOrigin(name), call.Origin);
+        }
     }
 
     /// <summary>Whether an entry is yet to be given to the group, or to be acknowledged. One that came late from

@@ -135,10 +135,9 @@ internal readonly ref struct StreamKey
 
     /// <summary>Removes the oldest entries as a trim asks.</summary>
     /// <param name="trim">The options.</param>
-    /// <param name="mayRunInSlices">Whether the command may be deferred by a <see cref="WriteMeter"/>.</param>
     /// <param name="unseen">The entry that a sliced run has appended, and that its reads do not see.</param>
-    /// <returns>How many went; 0 if it is deferred.</returns>
-    internal long Trim(in TrimOptions trim, bool mayRunInSlices, StreamId? unseen = null)
+    /// <returns>How many went; 0 if the command is deferred to run in slices.</returns>
+    internal long Trim(in TrimOptions trim, StreamId? unseen = null)
     {
         long length = Length + (unseen is null ? 0 : 1);
         long excess = trim.Strategy switch
@@ -153,88 +152,15 @@ internal readonly ref struct StreamKey
             return 0;
         }
 
-        var references = new EntryReferences(_call.Keyspace, Key, trim.Policy);
         StreamHead head = Head;
         StreamId last = unseen ?? LastIdOf(head);
-        long removed = references.IsEmpty && unseen is null && OldestEntries.TryRemove(Key, count)
-            ? count
-            : RemoveUnreferenced(trim, references, count, mayRunInSlices, unseen);
+        long removed = !trim.ConcernsGroups && OldestEntries.TryRemove(Key, count) ? count : new EntryTrim(Key, trim, unseen).Remove(count);
         if (removed > 0)
         {
             SetHead(head with { LastId = last, Removed = head.Removed + removed });
         }
 
         return removed;
-    }
-
-    private long RemoveUnreferenced(in TrimOptions trim, EntryReferences references, long count, bool mayRunInSlices, StreamId? unseen)
-    {
-        var meter = new WriteMeter(_call.Keyspace);
-        long length = Length;
-
-        // A sliced run checks each entry, because a peer's unread one may arrive meanwhile.
-        StreamId start = count < OldestEntries.RankedFrom || _call.Keyspace.IsSliced ? StreamId.Zero : EndOfUnreferenced(trim, references, count);
-        (long removed, long unseenCount) = (start == StreamId.Zero ? 0 : OldestEntries.RemoveBelow(Key, start), unseen is null ? 0 : 1);
-        if (Length > length - removed && _call.Keyspace.TryRunInSlices())
-        {
-            // The engine could not write a range tombstone, and has deferred the removal.
-            return 0;
-        }
-
-        EntryWalk walk = EntryWalk.Forward(Key, start, references.LastRemovable);
-        List<(uint Origin, StreamId Id)> going = [];
-        while (removed + going.Count < count && walk.MoveNext() && (trim.Strategy != TrimStrategy.MinId || walk.Id < trim.MinId))
-        {
-            if (references.Hold(walk.Origin, walk.Id))
-            {
-                continue;
-            }
-
-            if (mayRunInSlices && !meter.TryAdd(walk.Payload.Length))
-            {
-                return 0;
-            }
-
-            if (_call.Keyspace.IsSliced && trim.Strategy == TrimStrategy.MaxLength && Length + unseenCount - removed <= trim.MaxLength)
-            {
-                // A peer has trimmed the stream meanwhile.
-                break;
-            }
-
-            going.Add((walk.Origin, walk.Id));
-            if (_call.Keyspace.IsSliced)
-            {
-                // There, writes do not disturb the walk.
-                references.Drop(walk.Id);
-                removed += RemoveAll(going);
-                going.Clear();
-            }
-        }
-
-        if (unseen is { } newest && removed < count && newest <= references.LastRemovable && !references.Hold(_call.Keyspace.Origin.Value, newest) &&
-            (trim.Strategy == TrimStrategy.MinId ? newest < trim.MinId : Length + 1 - removed > trim.MaxLength))
-        {
-            going.Add((_call.Keyspace.Origin.Value, newest));
-        }
-
-        Predicate<int>? tryAdd = mayRunInSlices ? bytes => meter.TryAdd(bytes) : null;
-        foreach ((_, StreamId id) in going)
-        {
-            references.Drop(id, tryAdd);
-            if (meter.IsDeferred)
-            {
-                return 0;
-            }
-        }
-
-        return removed + RemoveAll(going);
-    }
-
-    /// <summary>The entries below this ID can go as a range: the trim covers them, and no group refers to them.</summary>
-    private StreamId EndOfUnreferenced(in TrimOptions trim, EntryReferences references, long count)
-    {
-        StreamId end = StreamId.Min(references.FindFirst(), trim.Strategy == TrimStrategy.MinId ? trim.MinId : StreamId.Max);
-        return OldestEntries.CountBelow(Key, end) <= count ? end : StreamId.Min(end, OldestEntries.IdAfter(Key, count));
     }
 
     /// <summary>Whether an entry with an id is there.</summary>
@@ -260,11 +186,10 @@ internal readonly ref struct StreamKey
 
     private long RemoveAll(List<(uint Origin, StreamId Id)> entries)
     {
-        Span<byte> name = stackalloc byte[StreamRecords.EntryNameBytes];
         long removed = 0;
         foreach ((uint origin, StreamId id) in entries)
         {
-            removed += Key.Remove(StreamRecords.Entry, StreamRecords.EntryName(name, origin, id)) ? 1 : 0;
+            removed += StreamRecords.RemoveEntry(Key, origin, id) ? 1 : 0;
         }
 
         return removed;

@@ -197,6 +197,8 @@ internal static class StreamRecords
     internal static long CountWith(Key key, RecordKind kind, ReadOnlySpan<byte> prefix) =>
         key.RankOf(kind, After(prefix)) - key.RankOf(kind, prefix);
 
+    internal static bool RemoveEntry(Key key, uint origin, StreamId id) => key.Remove(Entry, EntryName(stackalloc byte[EntryNameBytes], origin, id));
+
     /// <summary>Removes the elements of a kind whose names begin with a prefix.</summary>
     internal static void RemoveWith(Key key, RecordKind kind, ReadOnlySpan<byte> prefix)
     {

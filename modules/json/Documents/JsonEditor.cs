@@ -26,6 +26,11 @@ internal sealed class JsonEditor(KeyspaceCall? keyspace, bool maySlice = true)
     /// <summary>Whether operations do nothing, because the command also removes the value that they are in.</summary>
     public bool SkipsWrites { get; set; }
 
+    private bool IsMetered => keyspace is not null && maySlice;
+
+    /// <summary>An editor with a <see cref="WriteMeter.ForTrim"/>.</summary>
+    public static JsonEditor ForTrim(KeyspaceCall keyspace) => new(keyspace) { _meter = WriteMeter.ForTrim(keyspace) };
+
     /// <summary>Creates or replaces the document. The key keeps its time to live.</summary>
     public void SetRoot(Key key, ReadOnlyMemory<byte> value)
     {
@@ -230,29 +235,15 @@ internal sealed class JsonEditor(KeyspaceCall? keyspace, bool maySlice = true)
 
     private void RemoveRange(Key key, RecordKind kind, byte[] from, byte[] to)
     {
-        if (_meter.IsDeferred || key.CountOf(kind) == 0)
+        if (!SkipsWrites && key.CountOf(kind) > 0)
         {
-            return;
-        }
-
-        bool isEmpty = true;
-        for (ElementCursor cursor = key.Scan(kind, from); cursor.MoveNext() && cursor.Element.SequenceCompareTo(to) < 0; isEmpty = false)
-        {
-            if (!Charge(cursor.Element.Length + cursor.Value.Payload.Length))
-            {
-                return;
-            }
-        }
-
-        if (!isEmpty)
-        {
-            key.RemoveRange(kind, from, to);
+            HasWritten |= (IsMetered ? _meter.RemoveRange(key, kind, from, to) : key.RemoveRange(kind, from, to)) > 0;
         }
     }
 
     private bool Charge(int bytes)
     {
         HasWritten = true;
-        return !SkipsWrites && (keyspace is null || !maySlice || _meter.TryAdd(bytes));
+        return !SkipsWrites && (!IsMetered || _meter.TryAdd(bytes));
     }
 }

@@ -724,7 +724,7 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
         _elements.RemoveAt(entry, kind, (RecordCursor)walk);
     }
 
-    protected override bool HasMissed => !Needs.IsEmpty;
+    public override bool HasMissed => !Needs.IsEmpty;
 
     protected override long RangeTombstoneThreshold(Key key, RecordKind kind) =>
         SeenUnswept(key) is { Elements: not null } entry ? Ranges.ThresholdOf(entry, kind) : long.MaxValue;

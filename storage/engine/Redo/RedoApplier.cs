@@ -8,12 +8,13 @@ namespace Marekvs.Storage.Engine.Redo;
 /// <summary>Applies a committed redo file, one frame per journal entry.</summary>
 /// <remarks>Reservations do not hold up peers. If one has changed a key since its delete was recorded, the delete is replaced by
 /// a sweep that removes only the observed records. So is a delete that would have to name every counter in one entry.</remarks>
-internal sealed class RedoApplier(RedoFile file, SliceRunner slices, ResetBackpressure resets)
+internal sealed class RedoApplier(RedoFile file, SliceRunner slices, ResetBackpressure resets, int sliceBytes)
 {
     private long _position = file.FirstFrame;
     private (int Key, long End)? _sweep;
     private bool _needsSweep;
     private bool _awaitsOwners;
+    private bool _repeats;
 
     // The write that later parts of a long value belong to.
     private Dot _lastPut;
@@ -24,7 +25,7 @@ internal sealed class RedoApplier(RedoFile file, SliceRunner slices, ResetBackpr
     {
         RedoFrame frame = file.Read(_position);
         bool isDue = _sweep is { } sweep ? frame.Kind == RedoFrameKind.Observed && frame.Key == sweep.Key : frame.Kind != RedoFrameKind.Observed;
-        _needsSweep = _awaitsOwners = false;
+        _needsSweep = _awaitsOwners = _repeats = false;
         if (isDue && !file.IsDeleted(frame.Key) && !slices.TryWrite(file.Keys[frame.Key], (call, key) => Apply(frame, call, key)))
         {
             return SliceOutcome.Parked;
@@ -36,7 +37,7 @@ internal sealed class RedoApplier(RedoFile file, SliceRunner slices, ResetBackpr
         }
 
         _sweep = _needsSweep ? (frame.Key, frame.End) : _sweep?.End == frame.End ? null : _sweep;
-        _position = _needsSweep ? file.FirstFrame : frame.End;
+        _position = _needsSweep ? file.FirstFrame : _repeats ? _position : frame.End;
         return SliceOutcome.Applied;
     }
 
@@ -51,6 +52,10 @@ internal sealed class RedoApplier(RedoFile file, SliceRunner slices, ResetBackpr
         if (resets.Pauses(EngineCall.Find(key)))
         {
             _awaitsOwners = true;
+        }
+        else if (frame.Kind == RedoFrameKind.Range)
+        {
+            _repeats = !RedoRange.Apply(frame.Content.Span, call, key, sliceBytes);
         }
         else if (frame.Kind != RedoFrameKind.Delete)
         {

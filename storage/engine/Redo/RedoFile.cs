@@ -10,11 +10,12 @@ namespace Marekvs.Storage.Engine.Redo;
 /// <summary>
 /// The writes of one command that runs in slices. Renaming the synced draft to <c>*.redo</c> commits the command.
 /// <code>
-/// file, little-endian   "MKVREDO4" | marks u32 | marks x u8: 1 if a client has since deleted the n-th key that the frames name | frames
+/// file, little-endian   "MKVREDO5" | marks u32 | marks x u8: 1 if a client has since deleted the n-th key that the frames name | frames
 /// frame                 length u32 | low half of XxHash3(body) u32 | body
 /// body                  kind u8 | klen varint | stored name | content, see RedoFrameKind
 /// </code>
-/// Version 3 lacks the Update operation, version 2 also those on long values. "MKVREDO1" is also followed by 64 marks, without their number.
+/// Version 4 lacks Range frames, 3 also the Update operation, and 2 also those on long values.
+/// "MKVREDO1" is also followed by 64 marks, without their number.
 /// </summary>
 internal sealed class RedoFile : IDisposable
 {
@@ -119,7 +120,7 @@ internal sealed class RedoFile : IDisposable
 
     public void Sync()
     {
-        byte[] header = [.. "MKVREDO4"u8, .. new byte[sizeof(int)], .. _marks];
+        byte[] header = [.. "MKVREDO5"u8, .. new byte[sizeof(int)], .. _marks];
         BinaryPrimitives.WriteInt32LittleEndian(header.AsSpan(MagicBytes), _marks.Length);
         RandomAccess.Write(_file, header, 0);
         DiskSync.SyncFile(_file, _path);
@@ -159,7 +160,7 @@ internal sealed class RedoFile : IDisposable
     {
         Span<byte> header = stackalloc byte[_marksAt];
         ReadExactly(header, 0);
-        bool countsMarks = header.StartsWith("MKVREDO2"u8) || header.StartsWith("MKVREDO3"u8) || header.StartsWith("MKVREDO4"u8);
+        bool countsMarks = header.StartsWith("MKVREDO"u8) && (char)header[MagicBytes - 1] is >= '2' and <= '5';
         (_marksAt, int marks) = header.StartsWith("MKVREDO1"u8) ? (MagicBytes, MarksMin)
             : (_marksAt, countsMarks ? BinaryPrimitives.ReadInt32LittleEndian(header[MagicBytes..]) : 0);
         Require(marks >= MarksMin && marks < Length - _marksAt);
@@ -202,4 +203,7 @@ internal enum RedoFrameKind : byte
 
     /// <summary>Deletes the key. The content is empty, or in a cluster the key's digest (u64) before it was observed.</summary>
     Delete = 3,
+
+    /// <summary>See <see cref="RedoRange"/>. It is applied until its range is empty.</summary>
+    Range = 4,
 }

@@ -16,7 +16,7 @@ internal sealed class RedoOperations
 {
     private readonly RecordWriter _bytes = new(kept: Abstractions.Limits.LargeKeyBytes);
     private readonly RecordWriter _scratch = new();
-    private long _recordCost;
+    private long _loadedBytes;
 
     private enum Code : byte
     {
@@ -69,7 +69,12 @@ internal sealed class RedoOperations
     public ReadOnlySpan<byte> Written => _bytes.Written;
 
     /// <summary>About the memory that applying them takes.</summary>
-    public long Cost => _bytes.Length + _recordCost;
+    public long Cost => _bytes.Length + ((long)Count * LargeKeyLimits.RecordCost) + _loadedBytes;
+
+    public int Count { get; private set; }
+
+    public static RecordKind KindOf(EngineCall call, byte tag) =>
+        call.KindOf(tag) ?? throw new RecordFormatException($"no loaded module knows record kind {tag}");
 
     public static void Apply(ReadOnlySpan<byte> operations, EngineCall call, Key key, ref Dot lastPut)
     {
@@ -97,7 +102,7 @@ internal sealed class RedoOperations
                 continue;
             }
 
-            RecordKind kind = call.KindOf(tag) ?? throw new RecordFormatException($"no loaded module knows record kind {tag}");
+            RecordKind kind = KindOf(call, tag);
             bool losesDeadline = lifetime != Cell.NoDeadline && !key.Exists;
             switch (code)
             {
@@ -163,7 +168,7 @@ internal sealed class RedoOperations
     public void Clear()
     {
         _bytes.Clear();
-        _recordCost = 0;
+        (_loadedBytes, Count) = (0, 0);
     }
 
     public void Put(RecordKind kind, ReadOnlySpan<byte> element, ReadOnlySpan<byte> payload, PutOptions options)
@@ -203,7 +208,7 @@ internal sealed class RedoOperations
     /// <summary>Counts the old value of the next element. It is not in the file, but the slice has to load it.</summary>
     public RedoOperations Loading(int valueBytes)
     {
-        _recordCost += valueBytes;
+        _loadedBytes += valueBytes;
         return this;
     }
 
@@ -231,7 +236,7 @@ internal sealed class RedoOperations
     public void RemoveIfSame(RecordKind kind, ReadOnlySpan<byte> element, in ElementValue value)
     {
         Begin(Code.RemoveIfSame, kind, element).WriteUInt64(FingerprintOf(value, _scratch));
-        _recordCost += value.Payload.Length;
+        _loadedBytes += value.Payload.Length;
     }
 
     public void PersistIfSame(long deadline) => Begin(Code.PersistIfSame, kind: null, element: default).WriteInt64(deadline);
@@ -310,7 +315,7 @@ internal sealed class RedoOperations
 
     private RecordWriter Begin(Code code, RecordKind? kind, ReadOnlySpan<byte> element)
     {
-        _recordCost += LargeKeyLimits.RecordCost;
+        Count++;
         _bytes.WriteBytes([(byte)code, kind?.Tag ?? 0]);
         _bytes.WriteLength(element.Length);
         _bytes.WriteBytes(element);

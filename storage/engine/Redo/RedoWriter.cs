@@ -3,6 +3,7 @@ using Marekvs.Abstractions;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Resp;
 using Marekvs.Storage.Engine.Journal;
+using Marekvs.Storage.Engine.Resident;
 
 namespace Marekvs.Storage.Engine.Redo;
 
@@ -40,6 +41,13 @@ internal sealed class RedoWriter(RedoFile file, int sliceBytes, DiskRoom room)
         file.Append(RedoFrameKind.Delete, key, digest is null ? [] : content);
     }
 
+    /// <summary>Appends a <see cref="RedoRange"/>.</summary>
+    public void Range(byte[] key, ReadOnlySpan<byte> content)
+    {
+        Flush();
+        file.Append(RedoFrameKind.Range, key, content);
+    }
+
     public void Flush()
     {
         Flush(_writes);
@@ -48,7 +56,7 @@ internal sealed class RedoWriter(RedoFile file, int sliceBytes, DiskRoom room)
 
     private RedoOperations Continue(OpenFrame frame, byte[] key)
     {
-        if (frame.Key != key || frame.Operations.Cost >= sliceBytes)
+        if (frame.Key != key || frame.Operations.Cost >= sliceBytes || frame.Operations.Count >= LargeKeyLimits.SliceRecordsMax)
         {
             Flush(frame);
             frame.Key = key;

@@ -72,6 +72,7 @@ internal sealed class SliceRunner
         ReadOnlySpan<byte> name = StoredName.ForClients(key);
         var args = new CommandArgs(name, [default, new ArgumentRange(0, name.Length)]);
         bool isDone = _services.Runner.Execute(command, args, _session, _reply, Ticket) != ExecuteOutcome.Parked;
+        _services.Data.ShardOf(key).Queue.GiveWay();
         return _reply.Written is [(byte)'-', .. var error, _, _] ? throw new SliceRefusedException(error) : isDone;
     }
 

@@ -70,6 +70,12 @@ internal class SlicedCall(SliceServices services, SliceRunner slices, int[] spac
     public override void RemoveAt(Key key, RecordKind kind, ElementCursor walk) =>
         Writes(key, kind).Loading(walk.Value.Payload.Length).Remove(kind, walk.Element);
 
+    public override void ClearRange(Key key, RecordKind kind, ReadOnlySpan<byte> from, ReadOnlySpan<byte> to)
+    {
+        Invariant.That(kind.HasRanges, "ranges of the kind can be removed");
+        redo.Range(Writable(key), RedoRange.Encode(kind, from, to));
+    }
+
     public override void SetDeadline(Key key, long deadline) => redo.Writes(Writable(key)).SetDeadline(kind: null, element: default, deadline);
 
     public override bool SetElementDeadline(Key key, RecordKind kind, ReadOnlySpan<byte> element, long deadline)

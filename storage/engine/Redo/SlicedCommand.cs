@@ -312,7 +312,7 @@ internal sealed class SlicedCommand(SliceServices services, Reservation reservat
     {
         reservation.Written = [.. file.Keys];
         reservation.Deleted = MarkDeleted;
-        _applier = new RedoApplier(file, _slices, new ResetBackpressure(services.Data, services.Context.Presence));
+        _applier = new RedoApplier(file, _slices, new ResetBackpressure(services.Data, services.Context.Presence), services.SliceBytes);
     }
 
     private void MarkDeleted(int key)
