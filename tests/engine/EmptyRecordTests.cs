@@ -59,6 +59,23 @@ public sealed class EmptyRecordTests
         Assert.AreEqual("*1\r\n$2\r\nm3\r\n", sites.A.Run("ZRANGEBYSCORE k 0 5000"));
     }
 
+    [TestMethod]
+    public async Task PagesOfAParkedCall_StayValid_AndTheNextCheckpointUnloads()
+    {
+        await using Sites sites = await RemoveAsync("ZADD k # m#", "ZREM k m#");
+        long before = sites.A.Keyspace.Data.EntryBytes;
+        var call = new SteppedCall(sites.A, "ZRANGEBYSCORE k 4990 5001 LIMIT 0 1");
+        Assert.IsFalse(call.TryRun());
+        await call.WhenReady();
+
+        await sites.A.Keyspace.CheckpointAsync();
+
+        Assert.IsTrue(call.TryRun());
+        Assert.AreEqual(Resp.Bulks("m5001"), call.Reply);
+        await sites.A.Keyspace.CheckpointAsync();
+        Assert.IsLessThan(before / 8, sites.A.Keyspace.Data.EntryBytes);
+    }
+
     private static async Task<Sites> RemoveAsync(string fill, string remove)
     {
         var sites = new Sites(1);

@@ -40,6 +40,21 @@ public sealed class RunDivisionTests
     }
 
     [TestMethod]
+    public async Task FirstRank_OfACallThatReadsDirectly_DoesNotScanUnderALock()
+    {
+        await using Sites sites = await FillAsync("ZADD k # m#");
+        var store = (SortedStore)sites.A.Store;
+        sites.A.Run("ZCARD k");
+        int underLock = 0;
+        store.AfterScanOpened = () => underLock += sites.A.Keyspace.Data.Shards.Count(static shard => shard.Lock.IsHeldByCurrentThread);
+        sites.A.Connection.Ticket.Supplies.ReadsDirectly = true;
+
+        Assert.AreEqual(Resp.Integer(10_999), sites.A.Run("ZRANK k m11000"));
+
+        Assert.IsLessThan(4, underLock);
+    }
+
+    [TestMethod]
     public async Task FirstRank_WhileOthersWrite_IsExact()
     {
         await using Sites sites = await FillAsync("ZADD k # m#");

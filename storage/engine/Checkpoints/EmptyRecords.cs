@@ -20,7 +20,11 @@ internal sealed class EmptyRecords(KeyspaceData data)
             {
                 if (entry is { IsDropped: false, IsFlushing: false, Elements: { IsPaged: true } elements })
                 {
-                    elements.UnloadEmpty(first);
+                    if (!elements.TryUnloadEmpty(first))
+                    {
+                        shard.MarkDirty(entry);
+                    }
+
                     shard.Account(entry);
                 }
             }

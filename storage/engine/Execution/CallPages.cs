@@ -98,14 +98,14 @@ internal sealed class CallPages(KeyspaceData data, ColdReader reader, ColdNeeds 
     /// <returns>False if it has to divide the run itself.</returns>
     public bool TryAwaitDivision(KeyEntry entry, ElementRuns runs, byte[] low, int pageBytes)
     {
-        if (ReadsAtOnce || direct.IsActive || _ticket!.Division?.Restarts >= MissesMax)
+        if (ReadsAtOnce || _ticket!.Division?.Restarts >= MissesMax)
         {
             return false;
         }
 
         Collection elements = entry.Elements!;
         var first = new ElementPageRequest(entry, elements, elements.Generation, elements.TrimVersion, runs.Tag, low, Reverse: false, pageBytes);
-        needs.Obstacle = _ticket.Division = new RunDivision(data, reader, first, runs, previous: _ticket.Division);
+        needs.Obstacle = _ticket.Division = new RunDivision(data, reader, first, runs, previous: _ticket.Division, direct.IsActive);
         return true;
     }
 

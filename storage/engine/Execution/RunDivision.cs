@@ -9,11 +9,14 @@ namespace Marekvs.Storage.Engine.Execution;
 /// <param name="first">The first page of the run.</param>
 /// <param name="runs">Those of its kind.</param>
 /// <param name="previous">The one that the call has waited for before.</param>
-internal sealed class RunDivision(KeyspaceData data, ColdReader reader, ElementPageRequest first, ElementRuns runs, RunDivision? previous) : ICallObstacle
+/// <param name="readsDirectly">Whether the call reads the store again in each run. Its divisions then double, so that it runs only a few times.</param>
+internal sealed class RunDivision(
+    KeyspaceData data, ColdReader reader, ElementPageRequest first, ElementRuns runs, RunDivision? previous, bool readsDirectly) : ICallObstacle
 {
     /// <summary>Then other requests get the thread, and the call looks whether it needs more.</summary>
     private const int PagesMax = 16;
 
+    private readonly long _pagesMax = readsDirectly && previous?.Precedes(first) == true ? 2 * previous._pagesMax : PagesMax;
     private readonly CallSupplies _pins = new();
 
     public byte[]? Refusal => null;
@@ -72,7 +75,7 @@ internal sealed class RunDivision(KeyspaceData data, ColdReader reader, ElementP
                     shard.MarkDirty(first.Entry);
                 }
 
-                if (pages == PagesMax || !RunCuts.IsLong(runs, run))
+                if (pages == _pagesMax || !RunCuts.IsLong(runs, run))
                 {
                     return;
                 }

@@ -45,7 +45,6 @@ internal sealed class ChunkReader(KeyspaceData data, ColdReader reader)
         }
 
         bool hasValue = KeyRange.HasValueFrom(data.Types, from);
-        Preload? preload = null;
         var supplies = new CallSupplies();
         try
         {
@@ -58,17 +57,7 @@ internal sealed class ChunkReader(KeyspaceData data, ColdReader reader)
                 ValueLoader.LoadWhole(data, entry);
             }
 
-            if (repair is not null && entry?.Elements is { IsPaged: true })
-            {
-                preload = new Preload(data, reader);
-                lock (data.ShardOf(partition).Lock)
-                {
-                    preload.NeedRange(entry, from, to: null, bytesMax);
-                }
-
-                preload.Load();
-            }
-
+            using PreloadedRange rows = repair is null ? default : new PreloadedRange(data, reader, entry, from, bytesMax);
             lock (data.ShardOf(partition).Lock)
             {
                 if (entry is not null && hasValue && repair?.TryWritePart(entry, chunk) == true)
@@ -89,7 +78,6 @@ internal sealed class ChunkReader(KeyspaceData data, ColdReader reader)
         }
         finally
         {
-            preload?.Release();
             supplies.Release();
         }
     }

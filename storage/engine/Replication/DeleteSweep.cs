@@ -109,6 +109,7 @@ internal sealed class DeleteSweep(
     private byte[]? Step(DeleteScan scan, byte[] from, RecordJoins joins)
     {
         KeyEntry entry = scan.Entry;
+        using var rows = new PreloadedRange(data, reader, entry, from, StepBytes);
         using var section = new ApplySection(locks, applyLock);
         section.TryEnter(locks.Of(entry.Name), mayWait: true);
         if (!IsCurrent(entry))
@@ -123,7 +124,7 @@ internal sealed class DeleteSweep(
             settled.Raise(origin, Stamp.Min(applied, scan.Delete[origin]));
         }
 
-        List<StoredElement> records = _ranges.ReadToRemove(entry, from, to: null, StepBytes, out byte[]? next);
+        List<StoredElement> records = _ranges.ReadToRemove(entry, from, _ranges.PreloadedEnd(entry, from), StepBytes, out byte[]? next);
         ILookup<bool, StoredElement> isCovered = records.Where(record => !_ranges.IsOther(record.Suffix)).ToLookup(record => record.State.Cleared(settled).IsEmpty);
         try
         {

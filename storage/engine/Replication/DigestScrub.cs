@@ -273,28 +273,34 @@ internal sealed class DigestScrub(
         byte[]? from = [];
         while (from is not null)
         {
-            int looked = 0;
-            lock (shard.Lock)
+            yield return CheckStep(shard, entry, revision, ref sum, ref from);
+        }
+    }
+
+    private int CheckStep(Shard shard, KeyEntry entry, long revision, ref ulong sum, ref byte[]? from)
+    {
+        using var rows = new PreloadedRange(data, reader, entry, from!, ChunkBytes);
+        lock (shard.Lock)
+        {
+            if (entry.IsDropped || entry.Version != revision)
             {
-                if (entry.IsDropped || entry.Version != revision)
-                {
-                    Interlocked.Increment(ref _skipped);
-                    yield break;
-                }
-
-                foreach (StoredElement record in _ranges.Read(entry, from, ChunkBytes, out from))
-                {
-                    looked++;
-                    sum ^= record.Suffix[0] == data.Types.Single?.Kind.Tag ? 0 : _digests.Of(entry, record);
-                }
-
-                if (from is null)
-                {
-                    PutRight(shard, entry, sum);
-                }
+                Interlocked.Increment(ref _skipped);
+                from = null;
+                return 0;
             }
 
-            yield return looked;
+            List<StoredElement> records = _ranges.Read(entry, from!, ChunkBytes, out from);
+            foreach (StoredElement record in records)
+            {
+                sum ^= record.Suffix[0] == data.Types.Single?.Kind.Tag ? 0 : _digests.Of(entry, record);
+            }
+
+            if (from is null)
+            {
+                PutRight(shard, entry, sum);
+            }
+
+            return records.Count;
         }
     }
 

@@ -17,11 +17,14 @@ internal sealed class ExpirySweep(KeyspaceData data, ColdReader reader, KeyEntry
     /// <summary>False once it is done, or the key is gone or has another deadline.</summary>
     public bool IsRunning => _from is not null && entry is { IsDropped: false, HasDoubtedDeadline: true } && entry.Doubt == ending;
 
+    /// <summary>Reads the rows of the next step; no lock is held.</summary>
+    public PreloadedRange Preload() => _from is null ? default : new PreloadedRange(data, reader, entry, _from, StepBytes);
+
     /// <summary>The key is locked.</summary>
     /// <exception cref="Abstractions.Storage.StorageException">The store failed.</exception>
     public void Step(CallEffects effects)
     {
-        List<StoredElement> records = _ranges.Read(entry, _from!, to: null, StepBytes, out byte[]? next);
+        List<StoredElement> records = _ranges.Read(entry, _from!, StepBytes, out byte[]? next);
         foreach ((byte[] suffix, RecordState state) in records)
         {
             if (!_ranges.IsOther(suffix) && NewerPartOf(state) is var left && !RecordJoins.IsSame(left, state))

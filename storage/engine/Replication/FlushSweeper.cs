@@ -143,6 +143,7 @@ internal sealed class FlushSweeper(
     private bool Step(KeySweep sweep)
     {
         KeyEntry entry = sweep.Entry;
+        using var rows = new PreloadedRange(data, reader, entry, sweep.From ?? [], BatchBytes);
         lock (data.ShardOf(entry.Partition).Lock)
         {
             if (!data.Unswept.IsStale(entry))

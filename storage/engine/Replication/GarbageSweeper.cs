@@ -64,6 +64,17 @@ internal sealed class GarbageSweeper(KeyspaceData data, CausalContext context, C
     private bool MayHaveGarbage(Collection elements) => data.Types.Types.Any(type => type.Kinds.Any(kind => kind.IsDependent && elements.CountOf(kind.Tag) > 0) &&
         (type.FindGarbage is not null || type.Kinds.All(kind => kind.IsDependent || elements.CountOf(kind.Tag) == 0)));
 
+    /// <summary>The time before which all nodes have applied the records of a key; 0 if it has to wait, and null if it has no garbage.</summary>
+    private long? SettledThrough(KeyEntry entry, bool isAnyNodeAway)
+    {
+        lock (data.ShardOf(entry.Partition).Lock)
+        {
+            return entry is not { IsDropped: false, Doubt: null, Elements.HasDependents: true } || !MayHaveGarbage(entry.Elements) ? null
+                : isAnyNodeAway || data.RangeSweeps.Find(entry.Name) is not null ? 0
+                : context.ReapedThroughOf(entry);
+        }
+    }
+
     private int Step(ColdKey key, ref KeyEntry? copy, ref byte[]? from)
     {
         // A node that is away may be the only one with the record that another depends on.
@@ -72,16 +83,18 @@ internal sealed class GarbageSweeper(KeyspaceData data, CausalContext context, C
         try
         {
             KeyEntry? entry = copy ?? reader.Bring(key.Partition, key.Name, supplies);
+            using PreloadedRange rows = entry?.Elements is { IsPaged: true } && SettledThrough(entry, isAnyNodeAway) > 0
+                ? new PreloadedRange(data, reader, entry, from!, StepBytes)
+                : default;
             lock (data.ShardOf(key.Partition).Lock)
             {
                 byte[] first = from!;
                 from = null;
-                if (entry is not { IsDropped: false, Doubt: null, Elements.HasDependents: true } || !MayHaveGarbage(entry.Elements))
+                if (entry is null || SettledThrough(entry, isAnyNodeAway) is not { } through)
                 {
                     return 0;
                 }
 
-                long through = isAnyNodeAway || data.RangeSweeps.Find(key.Name) is not null ? 0 : context.ReapedThroughOf(entry);
                 List<StoredElement> records = through == 0 ? [] : _ranges.Read(entry, first, StepBytes, out from);
                 int read = records.Count;
                 records.RemoveAll(record => !record.State.IsVisible || data.Types.KindOf(record.Suffix[0]) is not { IsDependent: true });

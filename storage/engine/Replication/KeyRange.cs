@@ -13,12 +13,8 @@ internal sealed class KeyRange(KeyspaceData data, ColdReader reader)
     /// <param name="from">The first suffix.</param>
     /// <param name="bytesMax">About how much to read.</param>
     /// <param name="next">Where to go on; null when that were all.</param>
-    public List<StoredElement> Read(KeyEntry entry, byte[] from, int bytesMax, out byte[]? next)
-    {
-        // It stops where a preloaded range ends.
-        byte[]? to = entry.Elements is { IsPaged: true } elements ? reader.Ranges.Find(elements, from)?.To : null;
-        return Read(entry, from, to, bytesMax, out next);
-    }
+    public List<StoredElement> Read(KeyEntry entry, byte[] from, int bytesMax, out byte[]? next) =>
+        Read(entry, from, PreloadedEnd(entry, from), bytesMax, out next);
 
     /// <summary>The same before a suffix, which is returned as the next if there are no more.</summary>
     public List<StoredElement> Read(KeyEntry entry, byte[] from, byte[]? to, long bytesMax, out byte[]? next)
@@ -33,6 +29,9 @@ internal sealed class KeyRange(KeyspaceData data, ColdReader reader)
         using IEnumerator<StoredElement> records = From(entry, from, to).TakeWhile(record => IsBefore(record.Suffix, to)).GetEnumerator();
         return Take(records, bytesMax, to, out next, LargeKeyLimits.ResetNameCost(entry.Name));
     }
+
+    /// <summary>Where the preloaded rows from a suffix on end; null if there are none, or they are the last.</summary>
+    public byte[]? PreloadedEnd(KeyEntry entry, byte[] from) => entry.Elements is { IsPaged: true } elements ? reader.Ranges.Find(elements, from)?.To : null;
 
     /// <summary>Reads elements from the store alone, which needs no lock.</summary>
     public IEnumerator<StoredElement> WalkStored(ElementPageRequest request) =>

@@ -166,6 +166,7 @@ internal sealed class PartitionSweeper(
     private byte[]? SweepFrom(KeyEntry entry, long version, byte[] from)
     {
         Shard shard = data.ShardOf(entry.Partition);
+        using var rows = new PreloadedRange(data, reader, entry, from, StepBytes);
         lock (shard.Lock)
         {
             if (entry.IsDropped || entry.IsBlank || entry.Version != version || IsKept(entry, from, StepBytes, out byte[]? next))

@@ -201,6 +201,7 @@ internal sealed class TombstoneSweeper(
         Shard shard = data.ShardOf(entry.Partition);
         for (int step = 0; step < SweepStepsPerRound; step++)
         {
+            using PreloadedRange rows = sweep.Preload();
             lock (shard.Lock)
             {
                 if (!sweep.IsRunning || data.Unswept.IsStale(entry) || data.Memory.FillsBatch(shard, entry.Partition))

@@ -328,24 +328,32 @@ internal sealed class Collection(KeyTypeCatalog types, ElementTree? tree = null)
 
     /// <summary>Unloads the empty records whose rows the store has deleted, within a leaf's length from a suffix on. The collection is
     /// paged, and is not being written to the store.</summary>
-    public void UnloadEmpty(byte[] from)
+    /// <returns>False if pages that calls hold may still have those rows. The next checkpoint then takes the leaf again.</returns>
+    public bool TryUnloadEmpty(byte[] from)
     {
+        bool isScanned = Volatile.Read(ref Scans) > 0;
         ElementTree.Position at = Tree.Seek(from);
         for (int i = 0; i < ElementNode.Fanout && at.IsValid; i++)
         {
-            if (at.IsEmpty && !at.Has(ElementMarks.Dirty) && at.Suffix is var suffix && _pins?.Has(suffix) != true)
+            if (!at.IsEmpty || at.Has(ElementMarks.Dirty) || _pins?.Has(at.Suffix) == true)
             {
-                Tree.Remove(at);
-                TrimVersion += Volatile.Read(ref Scans) > 0 ? 1 : 0;
-                at = Tree.Seek(suffix);
+                at = at.Next();
+            }
+            else if (isScanned)
+            {
+                at.MarkDirty();
+                return false;
             }
             else
             {
-                at = at.Next();
+                byte[] suffix = at.Suffix;
+                Tree.Remove(at);
+                at = Tree.Seek(suffix);
             }
         }
 
         _takenCount = Math.Min(_takenCount, Tree.Count);
+        return true;
     }
 
     /// <summary>Takes back all that was added to a resident collection without elements.</summary>

@@ -22,7 +22,7 @@ public sealed class ConcurrentApplyTests
         sites.A.Run("INCR hot");
 
         JournalCursor before = sites.B.Keyspace.Streams.CursorOf(1);
-        using (IPendingBatch batch = NextBatch(sites.B, sites.A))
+        using (IPendingBatch batch = Sites.NextBatch(sites.B, sites.A))
         {
             long reads = ((SortedStore)sites.B.Store).RowsRead;
             Assert.IsFalse(batch.TryApplyInline());
@@ -45,7 +45,7 @@ public sealed class ConcurrentApplyTests
         sites.B.Run("INCR n");
         sites.A.Run("INCR n");
         IReplica replica = sites.B.Keyspace;
-        using IPendingBatch batch = NextBatch(sites.B, sites.A);
+        using IPendingBatch batch = Sites.NextBatch(sites.B, sites.A);
         using (new JournalStall(sites.B.Keyspace))
         {
             await Task.Run(() =>
@@ -69,7 +69,7 @@ public sealed class ConcurrentApplyTests
         await using var sites = new Sites(2);
         sites.PullAll();
         sites.A.Run("SET a 1");
-        using IPendingBatch batch = NextBatch(sites.B, sites.A);
+        using IPendingBatch batch = Sites.NextBatch(sites.B, sites.A);
         sites.B.Keyspace.Streams.Forget(1);
 
         Assert.IsTrue(batch.ApplySome());
@@ -91,7 +91,7 @@ public sealed class ConcurrentApplyTests
         ((SortedStore)sites.B.Store).AfterScanOpened = () =>
             Assert.IsFalse(sites.B.Keyspace.Data.Shards.Any(shard => shard.Lock.IsHeldByCurrentThread), "a scan under a lock");
 
-        using (IPendingBatch batch = NextBatch(sites.B, sites.A))
+        using (IPendingBatch batch = Sites.NextBatch(sites.B, sites.A))
         {
             Assert.IsFalse(batch.TryApplyInline());
             Assert.IsFalse(batch.ApplySome());
@@ -183,7 +183,7 @@ public sealed class ConcurrentApplyTests
     {
         while (target.Keyspace.Streams.CursorOf(writer.Keyspace.Origin.Node).Position < writer.Keyspace.Journal.OwnEnd)
         {
-            using IPendingBatch batch = NextBatch(target, writer);
+            using IPendingBatch batch = Sites.NextBatch(target, writer);
             for (bool isDone = batch.TryApplyInline(); !isDone;)
             {
                 isDone = batch.ApplySome();
@@ -191,13 +191,5 @@ public sealed class ConcurrentApplyTests
 
             Assert.AreEqual(ApplyOutcome.Applied, batch.Complete());
         }
-    }
-
-    private static IPendingBatch NextBatch(KeyspaceRunner target, KeyspaceRunner writer)
-    {
-        var entries = new RecordWriter();
-        Origin origin = writer.Keyspace.Origin;
-        JournalRange range = writer.Keyspace.Journal.Read(target.Keyspace.Streams.CursorOf(origin.Node).Position, 4096, PartitionSet.All, entries);
-        return target.Keyspace.Streams.Receive(origin, range, entries.WrittenMemory);
     }
 }

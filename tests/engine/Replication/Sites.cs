@@ -76,6 +76,15 @@ internal sealed class Sites : IAsyncDisposable
         }
     }
 
+    /// <summary>The next entries of a stream that has begun, to be applied step by step.</summary>
+    public static IPendingBatch NextBatch(KeyspaceRunner target, KeyspaceRunner writer)
+    {
+        var entries = new RecordWriter();
+        Origin origin = writer.Keyspace.Origin;
+        JournalRange range = writer.Keyspace.Journal.Read(target.Keyspace.Streams.CursorOf(origin.Node).Position, 4096, PartitionSet.All, entries);
+        return target.Keyspace.Streams.Receive(origin, range, entries.WrittenMemory);
+    }
+
     /// <summary>Compares all partitions with another's and joins what differs.</summary>
     public static void Exchange(KeyspaceRunner to, KeyspaceRunner from)
     {
