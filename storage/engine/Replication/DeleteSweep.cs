@@ -39,47 +39,14 @@ internal sealed class DeleteSweep(
     }
 
     private bool NeedsSweep(DeleteScan scan) => scan.Overwrite is not null ||
-        (scan.IsResident ? IsCostlyInMemory(scan) : scan.CoveredBytes > data.Memory.WorkingBytes && LeavesMany(scan));
-
-    /// <summary>Whether many elements survive and many do not. It counts in steps, so that clients get the lock in between.</summary>
-    private bool IsCostlyInMemory(DeleteScan scan)
-    {
-        Shard shard = data.ShardOf(scan.Entry.Partition);
-        (long survivors, long coveredBytes) = (0, 0);
-        for (byte[]? from = []; from is not null; shard.Queue.GiveWay())
-        {
-            lock (shard.Lock)
-            {
-                if (!IsCurrent(scan.Entry))
-                {
-                    return false;
-                }
-
-                foreach (StoredElement record in _ranges.Read(scan.Entry, from, to: null, StepBytes, out from))
-                {
-                    bool isCovered = record.State.Cleared(scan.Delete).IsEmpty;
-                    survivors += isCovered ? 0 : 1;
-                    coveredBytes += isCovered ? LargeKeyLimits.RecordCost + KeyRange.CostOf(record) : 0;
-                }
-            }
-        }
-
-        return survivors > data.ResidentElementsMax && coveredBytes > data.Memory.WorkingBytes;
-    }
+        (Math.Max(scan.CoveredBytes, scan.InMemory.CoveredBytes) > data.Memory.WorkingBytes && LeavesMany(scan));
 
     private bool LeavesMany(DeleteScan scan)
     {
         lock (data.ShardOf(scan.Entry.Partition).Lock)
         {
-            if (!IsCurrent(scan.Entry))
-            {
-                return false;
-            }
-
-            IEnumerable<StoredElement> changed = scan.Entry.Elements!
-                .Changed(low: [], [StorageKeys.BehindAllTags], reverse: false, long.MaxValue, isFlushing: true)
-                .Where(record => !_ranges.IsOther(record.Suffix) && !record.State.Cleared(scan.Delete).IsEmpty);
-            return scan.Survivors is not { } stored || stored.From([]).Concat(changed).Skip(data.ResidentElementsMax).Any();
+            return IsCurrent(scan.Entry) && (scan is not { Survivors: { } stored, InMemory.Suffixes: { } resident } ||
+                stored.From([]).Count(row => !resident.Contains(row.Suffix)) + resident.Count > data.ResidentElementsMax);
         }
     }
 

@@ -114,7 +114,14 @@ internal sealed class EntryApplier(
             return IsOverBudget ? null : OutcomeOf(renames.Refuse(entry, BatchStart));
         }
 
-        return HasMemoryFor(entry) ? TryApply(entry, mask, mayWait) : ApplyOutcome.NoRoom;
+        ApplyOutcome? outcome = HasMemoryFor(entry) ? TryApply(entry, mask, mayWait) : ApplyOutcome.NoRoom;
+        if (entry.Count >= LargeKeyLimits.SliceRecordsMax / 2)
+        {
+            // The slices of a command follow each other.
+            locks.First(mask).Queue.GiveWay();
+        }
+
+        return outcome;
     }
 
     private static ApplyOutcome OutcomeOf(RenameVerdict verdict) => verdict == RenameVerdict.Skip ? ApplyOutcome.Applied : ApplyOutcome.OutOfPlace;

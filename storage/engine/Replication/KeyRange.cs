@@ -33,6 +33,9 @@ internal sealed class KeyRange(KeyspaceData data, ColdReader reader)
     /// <summary>Where the preloaded rows from a suffix on end; null if there are none, or they are the last.</summary>
     public byte[]? PreloadedEnd(KeyEntry entry, byte[] from) => entry.Elements is { IsPaged: true } elements ? reader.Ranges.Find(elements, from)?.To : null;
 
+    /// <summary>Walks the elements in memory alone, including empty records.</summary>
+    public IEnumerator<StoredElement> WalkResident(Collection elements, byte[] from) => Walk(at => Resident(elements, at), from, to: null);
+
     /// <summary>Reads elements from the store alone, which needs no lock.</summary>
     public IEnumerator<StoredElement> WalkStored(ElementPageRequest request) =>
         Walk(at => reader.ReadFrom(request.Entry, at), request.Bound, request.End);

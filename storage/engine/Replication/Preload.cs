@@ -156,14 +156,22 @@ internal sealed class Preload(KeyspaceData data, ColdReader reader)
     /// <param name="coversAll">See <see cref="DeleteScan.CoversAll"/>.</param>
     public void NeedSurvivors(KeyEntry entry, VersionVector delete, byte[]? overwrite = null, bool coversAll = false)
     {
+        if (_deletes.TryGetValue(entry, out DeleteScan? earlier) && earlier is { IsResident: true, Overwrite: null } && entry.Elements is { IsPaged: true })
+        {
+            // Elements may have been unloaded before it reached them.
+            earlier.Dispose();
+            _deletes.Remove(entry);
+        }
+
         if ((overwrite is not null || NeedsScan(entry)) && !_deletes.ContainsKey(entry))
         {
-            _deletes.Add(entry, new DeleteScan(PinRange(entry, from: [], to: null, bytesMax: 0), delete) { Overwrite = overwrite, CoversAll = coversAll });
+            _deletes.Add(entry, new DeleteScan(data, PinRange(entry, from: [], to: null, bytesMax: 0), delete) { Overwrite = overwrite, CoversAll = coversAll });
         }
     }
 
     /// <summary>Whether a key is a paged or large collection.</summary>
-    public bool NeedsScan(KeyEntry entry) => entry.Elements is { } elements && (elements.IsPaged || LargeKeyLimits.CostOf(elements) > data.Memory.WorkingBytes);
+    public bool NeedsScan(KeyEntry entry) => entry.Elements is { } elements &&
+        (elements.IsPaged || elements.Tree.Count > data.ResidentElementsMax || LargeKeyLimits.CostOf(elements) > data.Memory.WorkingBytes);
 
     /// <returns>The result of <see cref="NeedSurvivors"/>, if it still holds.</returns>
     public DeleteScan? FindSurvivors(KeyEntry entry, VersionVector delete) =>
@@ -201,13 +209,13 @@ internal sealed class Preload(KeyspaceData data, ColdReader reader)
 
         if (IsOverBudget)
         {
-            _deletes.Clear();
+            EndScans();
         }
 
         NewScans = _deletes.Count == 0 ? Array.Empty<DeleteScan>() : [.. _deletes.Values.Where(static scan => !scan.IsRead)];
         foreach (DeleteScan scan in NewScans)
         {
-            scan.Read(_reads, data);
+            scan.Read(_reads);
         }
 
         Loads++;
@@ -223,10 +231,20 @@ internal sealed class Preload(KeyspaceData data, ColdReader reader)
         }
 
         _loaded.Clear();
-        _deletes.Clear();
+        EndScans();
         _supplies?.Release();
         (_supplies, Loads, LoadedBytes, NewScans, Replaced, IsOverBudget) = (null, 0, 0, [], null, false);
         ClearNeeds();
+    }
+
+    private void EndScans()
+    {
+        for (int i = 0; i < _deletes.Count; i++)
+        {
+            _deletes.GetAt(i).Value.Dispose();
+        }
+
+        _deletes.Clear();
     }
 
     private bool IsWithin(EntryBudget? budget)

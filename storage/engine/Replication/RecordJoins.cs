@@ -455,9 +455,10 @@ internal sealed class RecordJoins(
     private bool TryEmpty(KeyEntry entry, VersionVector clear, bool withCounters)
     {
         List<StoredElement> spared = [];
-        DeleteScan? scan = entry.Elements!.IsPaged ? Preload.FindSurvivors(entry, clear) : null;
-        long covered = scan?.Covered ?? 0;
-        foreach ((byte[] suffix, RecordState state) in _ranges.ElementsOf(entry, scan?.Survivors))
+        DeleteScan? scan = Preload.FindSurvivors(entry, clear);
+        IEnumerable<StoredElement>? candidates = scan?.FindCandidates();
+        long covered = (scan?.Covered ?? 0) + (candidates is null ? 0 : scan!.InMemory.Covered);
+        foreach ((byte[] suffix, RecordState state) in candidates ?? _ranges.ElementsOf(entry, scan?.Survivors))
         {
             RecordState left = state.Cleared(clear, withCounters);
             if (left.IsEmpty)

@@ -54,6 +54,9 @@ internal sealed class Collection(KeyTypeCatalog types, ElementTree? tree = null)
     // Null while they have not been looked up in the elements that came from a bundle.
     private CounterOrigins? _counterOrigins = default(CounterOrigins);
 
+    /// <summary>Gets the suffix of each element that is about to be given a record.</summary>
+    public event Action<ReadOnlySpan<byte>>? Writing;
+
     /// <summary>The elements in memory; in a paged collection its weights and ranks mean nothing.</summary>
     public ElementTree Tree { get; private set; } = tree ?? new();
 
@@ -272,6 +275,11 @@ internal sealed class Collection(KeyTypeCatalog types, ElementTree? tree = null)
     /// <param name="isQueued">What its kind says.</param>
     public void Set(ReadOnlySpan<byte> suffix, ElementTree.Position at, in RecordState state, bool isQueued = false)
     {
+        if (Writing is { } writing && !state.IsEmpty)
+        {
+            writing(suffix);
+        }
+
         if (at.IsValid)
         {
             Replace(suffix, at, state);
@@ -285,12 +293,16 @@ internal sealed class Collection(KeyTypeCatalog types, ElementTree? tree = null)
     /// <summary>Adds an element that neither memory nor the store can have, such as that of a list.</summary>
     /// <param name="suffix">Its suffix.</param>
     /// <param name="state">The record.</param>
-    public void Add(ReadOnlySpan<byte> suffix, in RecordState state) =>
+    public void Add(ReadOnlySpan<byte> suffix, in RecordState state)
+    {
+        Writing?.Invoke(suffix);
         Add(suffix, Tree.Find(suffix), state, isStored: false, isQueued: true);
+    }
 
     /// <inheritdoc cref="ElementTree.Position.TryOverwrite"/>
     public bool TryOverwrite(ElementTree.Position at, in RecordState head, ReadOnlySpan<byte> payload)
     {
+        Writing?.Invoke(at.SuffixBytes);
         bool wasDirty = at.Has(ElementMarks.Dirty);
         bool isOverwritten = Hidden is null && at.TryOverwrite(head, payload);
         _dirtyRows += isOverwritten && !wasDirty ? 1 : 0;
