@@ -76,7 +76,9 @@ internal sealed class StoredResets(
     {
         foreach (CounterSlot slot in brought.Slots)
         {
-            if (FindGroup(partition, slot.Origin) is { } group && group.Summary.MayHave(KeyHash.Of(partition, name, hashSeed)))
+            // A slot that the record has was joined with the row when it came, or is of a later generation.
+            bool isJoined = record.IsCounter ? record.Origin == slot.Origin : record.Cell?.Slots.Any(held => held.Origin == slot.Origin) == true;
+            if (!isJoined && FindGroup(partition, slot.Origin) is { } group && group.Summary.MayHave(KeyHash.Of(partition, name, hashSeed)))
             {
                 byte[] key = StorageKeys.Reset(partition, slot.Origin, name, suffix);
                 record = (group.FindUnstored(key) ?? Store.Get(key)) is { } value ? StoredReset.Read(key, value).AddTo(record) : record;

@@ -53,6 +53,22 @@ public sealed class StoredResetTests : IAsyncDisposable
     }
 
     [TestMethod]
+    public async Task Resets_OfCountersThatAReplicaHasInMemory_AreJoinedWithoutLookups()
+    {
+        await using var sites = new Sites(2);
+        Sites.Of(sites.A).Journal.Retain(0);
+        Enumerable.Range(0, Counters).ToList().ForEach(member => sites.A.Run($"ZINCRBY z 1{(member % 2 == 0 ? ".5" : "")} {member}"));
+        sites.PullAll();
+        long before = ((SortedStore)sites.B.Store).Lookups;
+
+        sites.A.Run("ZREMRANGEBYRANK z 1 -1");
+        sites.PullAll();
+
+        Assert.IsLessThan(100, ((SortedStore)sites.B.Store).Lookups - before);
+        sites.AssertAll(Resp.Integer(1), "ZCARD z");
+    }
+
+    [TestMethod]
     public async Task Delete_OfManySmallKeys_UnloadsThem()
     {
         await FillAsync(number => $"INCRBY {number} 10");
