@@ -87,7 +87,7 @@ internal static class ListEdits
 
         long most = wanted is 0 or long.MinValue ? long.MaxValue : Math.Abs(wanted);
         long removed = 0;
-        var meter = new WriteMeter(call.Keyspace);
+        var meter = WriteMeter.ForTrim(call.Keyspace);
         ElementCursor walk = ListRecord.WalkFrom(key, wanted < 0 ? ListEnd.Right : ListEnd.Left);
         while (removed < most && walk.MoveNext())
         {

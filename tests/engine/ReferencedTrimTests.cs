@@ -30,6 +30,18 @@ public sealed class ReferencedTrimTests
     }
 
     [TestMethod]
+    public async Task Lrem_OfManyElements_ReleasesTheLockToo()
+    {
+        await using var sites = new Sites(1);
+        sites.A.Run($"RPUSH k kept {string.Join(' ', Enumerable.Repeat('x', Entries))}");
+
+        Assert.AreEqual(Resp.Integer(Entries), sites.A.Run("LREM k 0 x"));
+
+        Assert.IsGreaterThan(20, sites.A.Keyspace.Data.Shards.Sum(static shard => shard.Queue.Acquisitions));
+        Assert.AreEqual(Resp.Bulks("kept"), sites.A.Run("LRANGE k 0 -1"));
+    }
+
+    [TestMethod]
     [DataRow("XTRIM k MAXLEN 0 ACKED")]
     [DataRow("XADD k MAXLEN 0 ACKED * f v")]
     public async Task PendingEntriesOnDisk_AreNotLookedUpOneByOne(string command)
@@ -59,10 +71,60 @@ public sealed class ReferencedTrimTests
         Assert.AreEqual(Resp.Integer(0), sites.A.Run("XLEN k"));
     }
 
-    /// <summary>The group has read all entries, and the first are pending.</summary>
-    private static Sites Fill(int pending)
+    /// <summary>Without a tombstone, the range goes in many slices.</summary>
+    [TestMethod]
+    [DataRow(0, false)]
+    [DataRow(1, false)]
+    [DataRow(20, true)]
+    public async Task Trim_ThatIsInterrupted_IsCompletedByTheNextStart(int slices, bool lacksTombstones)
     {
-        var sites = new Sites(1);
+        await using Sites sites = Fill(pending: 1, new RunnerSettings { RunsInline = true, NegotiatesKinds = lacksTombstones });
+        sites.A.Run("XCLAIM k g c 0 12000 FORCE");
+        var call = new SteppedCall(sites.A, "XTRIM k MAXLEN 3 ACKED");
+        while (!call.Ticket.IsCommitted || slices-- > 0)
+        {
+            Assert.IsFalse(call.TryRun());
+            await call.WhenReady();
+        }
+
+        await sites.A.ReopenAsync();
+        while (Directory.GetFiles(sites.A.JournalDirectory, "*.redo").Length > 0)
+        {
+            await sites.A.Keyspace.TickAsync();
+        }
+
+        Assert.Contains($"entries-added\r\n:{Entries}\r", sites.A.Run("XINFO STREAM k"));
+        Assert.AreEqual(Resp.Integer(3) + Resp.Integer(0), sites.A.Run($"XDEL k 1 12000 {Entries}") + sites.A.Run("XLEN k"));
+    }
+
+    [TestMethod]
+    public async Task Runs_OfSeveralOrigins_EndAtPendingAndUnreadEntries()
+    {
+        await using var sites = new Sites(3);
+        Array.ForEach(sites.All, static site => Sites.Of(site).Journal.Retain(0));
+        sites.C.Run("XADD k 5000-1 late v");
+        for (int id = 1; id <= Entries; id++)
+        {
+            sites.All[id % 2].Run($"XADD k {id} f v");
+        }
+
+        Sites.Pull(sites.A, sites.B);
+        sites.A.Run("XGROUP CREATE k g 0");
+        sites.A.Run("XREADGROUP GROUP g c NOACK STREAMS k >");
+        sites.A.Run("XCLAIM k g c 0 1 9000 9100 15001 FORCE");
+        sites.PullAll();
+
+        Assert.AreEqual(Resp.Integer(Entries - 5), sites.A.Run($"XTRIM k MINID {Entries} ACKED"));
+
+        sites.PullAll();
+        sites.AssertAll(Resp.Integer(6), "XLEN k");
+        sites.AssertAll(Resp.Integer(6), $"XDEL k 1 5000-1 9000 9100 15001 {Entries}");
+    }
+
+    /// <summary>The group has read all entries, and the first are pending.</summary>
+    private static Sites Fill(int pending, RunnerSettings? settings = null)
+    {
+        var sites = new Sites(1, settings);
         for (int id = 1; id <= Entries; id++)
         {
             sites.A.Run($"XADD k {id} f v");

@@ -3,7 +3,7 @@ using Marekvs.Testing;
 
 namespace Marekvs.Modules.Tests;
 
-/// <summary>Array ranges, and stream trims that regard groups, do not visit each element that they remove.</summary>
+/// <summary>Array and JSON ranges, and stream trims that regard groups, do not visit each element that they remove.</summary>
 [TestClass]
 public sealed class LongRemovalTests
 {
@@ -16,6 +16,8 @@ public sealed class LongRemovalTests
     [
         (Array, "EXISTS k", "ARDELRANGE k 5001 2", ":5000\r\n", "ARSCAN k 1 9000 LIMIT 2", ":5002\r\n"),
         (Array, "EXISTS k", "ARDELRANGE k 0 2999 3001 18446744073709551614", ":5999\r\n", "ARLEN k", ":3001\r\n"),
+        (Array, "EXISTS k", "ARDELRANGE k 1 2 4 2999 3001 5998", ":5996\r\n", "ARSCAN k 4 9000 LIMIT 1", ":3000\r\n"),
+        (Stream, "EXISTS k", "XADD k MAXLEN 1 ACKED 7000 f v", "$6\r\n7000-0\r\n", "XLEN k", ":1\r\n"),
         (Stream, "XGROUP CREATE k g $", "XTRIM k MAXLEN 10 ACKED", ":5990\r\n", "XRANGE k - + COUNT 1", "\n5991-0"),
         (Stream, "XGROUP CREATE k g $; XGROUP CREATE k h 5500", "XTRIM k MAXLEN 0 ACKED", ":5500\r\n", "XRANGE k - + COUNT 1", "\n5501-0"),
         (Stream, Pending, "XTRIM k MAXLEN 0 ACKED", ":5008\r\n", "XRANGE k - + COUNT 1", "\n5001-0"),
@@ -42,6 +44,25 @@ public sealed class LongRemovalTests
         Assert.Contains(shown, node.Run(read));
         await node.CrashAsync();
         Assert.Contains(shown, node.Run(read));
+    }
+
+    [TestMethod]
+    [DataRow("JSON.ARRTRIM k [0] 2999 3000", "[[3000,3001]]")]
+    [DataRow("JSON.CLEAR k [0]", "[[]]")]
+    [DataRow("JSON.DEL k [0]", "[]")]
+    public async Task JsonRemoval_OfMoreThanTheWorkingMemory_IsARangeTombstone(string command, string rest)
+    {
+        await using KeyspaceRunner node = ModuleSet.Open(new RunnerSettings(MemoryMax: 8 << 20));
+        node.Run($"JSON.SET k . [[{string.Join(',', Enumerable.Range(1, Count))}]]");
+        await node.Keyspace.ReloadAsync();
+        long journaled = ((IReplica)node.Keyspace).Journal.OwnEnd;
+
+        Assert.StartsWith(":", node.Run(command));
+
+        Assert.IsLessThan(Count, ((IReplica)node.Keyspace).Journal.OwnEnd - journaled);
+        Assert.AreEqual(Resp.Bulk(rest), node.Run("JSON.GET k"));
+        await node.CrashAsync();
+        Assert.AreEqual(Resp.Bulk(rest), node.Run("JSON.GET k"));
     }
 
     /// <summary>The streams are trimmed as beside an older node. The array loses its cursor too, which cannot wait for a sweep.</summary>
