@@ -21,7 +21,7 @@ internal sealed class PauseRun(NodeProcess node, NodeProcess observed, int count
         (int count, TimeSpan window) = (options.Number("count", 1_000_000), TimeSpan.FromSeconds(options.Number("seconds", 2)));
         IReadOnlyList<string> steps = options.Words("only", "flush,trim,disk,peer");
         options.RejectUnknown();
-        Console.WriteLine("| Command | Its reply | Idle, before it | In the first 0.1 s | During the background work | p99 of that | " +
+        Console.WriteLine("| Command | Its reply | Idle, before it | Until 0.1 s after it | During the background work | p99 of that | " +
             "While memory is returned | RSS before and after, MB |");
         Console.WriteLine("|---|--:|--:|--:|--:|--:|--:|--:|");
         if (steps.Contains("flush") || steps.Contains("trim"))
@@ -44,7 +44,12 @@ internal sealed class PauseRun(NodeProcess node, NodeProcess observed, int count
         if (steps.Contains("peer"))
         {
             using ProcessCluster cluster = await ProcessCluster.StartAsync(2, showsLogs: false, isPatient: true);
-            await new PauseRun(cluster.Nodes[0], cluster.Nodes[1], count, window).FlushAsync(", at a peer");
+            var run = new PauseRun(cluster.Nodes[0], cluster.Nodes[1], count, window);
+            await run.FlushAsync(", at a peer");
+            run.Fill(["ZADD", "key"], PerCommand, static i => [$"{i}", $"member{i}"]);
+            await run.MeasureAsync("DEL, at a peer", "DEL", "key");
+            run.Fill(["ZINCRBY", "key"], 1, static i => [$"{i + 1}", $"member{i}"]);
+            await run.MeasureAsync("ZREMRANGEBYSCORE of counters, at a peer", "ZREMRANGEBYSCORE", "key", $"{count * 3 / 4}", "+inf");
         }
     }
 
@@ -63,8 +68,24 @@ internal sealed class PauseRun(NodeProcess node, NodeProcess observed, int count
         await MeasureAsync("LTRIM" + where, "LTRIM", "key", $"-{kept}", "-1");
         Fill(["XADD", "key"], 1, static i => [$"{i + 1}-0", "field", "value"]);
         await MeasureAsync("XTRIM" + where, "XTRIM", "key", "MAXLEN", $"{kept}");
+        Fill(["XADD", "key"], 1, static i => [$"{i + 1}-0", "field", "value"]);
+        LeavePending(count / 10);
+        await MeasureAsync("XTRIM ACKED" + where, "XTRIM", "key", "MAXLEN", $"{kept}", "ACKED");
         Fill(["ZADD", "key"], PerCommand, static i => [$"{i}", $"member{i}"]);
         await MeasureAsync("ZREMRANGEBYSCORE" + where, "ZREMRANGEBYSCORE", "key", $"{kept}", "+inf");
+    }
+
+    /// <summary>Adds a group that has read the stream, but has not acknowledged its first entries.</summary>
+    private void LeavePending(int entries)
+    {
+        using RespClient client = node.Connect();
+        client.Call("XGROUP", "CREATE", "key", "group", "0");
+        for (int read = 0; read < entries; read += PerCommand)
+        {
+            Assert.IsFalse(client.Call("XREADGROUP", "GROUP", "group", "consumer", "COUNT", $"{PerCommand}", "STREAMS", "key", ">").IsError);
+        }
+
+        client.Call("XGROUP", "SETID", "key", "group", "$");
     }
 
     private void Fill(string[] command, int perCommand, Func<int, string[]> arguments)
@@ -84,6 +105,7 @@ internal sealed class PauseRun(NodeProcess node, NodeProcess observed, int count
         }
 
         ReadReplies();
+        client.Call("WAIT", node == observed ? "0" : "1", "0");
 
         void ReadReplies()
         {
