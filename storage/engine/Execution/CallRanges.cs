@@ -151,7 +151,7 @@ internal sealed class CallRanges(EngineCall call, KeyspaceData data, CausalConte
     private long? TombstoneThresholdOf(KeyEntry entry, RecordKind order)
     {
         Collection elements = entry.Elements!;
-        long bytesMax = SweepSlices.BytesInOneStep(data);
+        long bytesMax = LargeKeyLimits.BytesInOneStep(call.WorkingBytes);
         long threshold = Math.Min(data.RangeSweeps.Threshold, 2 + (bytesMax / (elements.AverageBytes + LargeKeyLimits.RecordCost)));
         bool isPossible = elements.CountOf(order.Tag) >= threshold && call.Ticket is { AvoidsRangeTombstones: false } &&
             !call.Effects.Renames.Exists(rename => rename.HasMoved(elements)) &&

@@ -7,9 +7,6 @@ namespace Marekvs.Storage.Engine.Execution;
 /// because the tombstone is kept until a checkpoint has the result.</summary>
 internal sealed class SweepSlices(KeyspaceData data, ColdReader reader, ChangeCommit changes, EngineCall call)
 {
-    /// <summary>The bytes of the elements that are removed while a lock is held.</summary>
-    private const int BytesMax = 1024 * 1024;
-
     private const int PageBytes = 64 * 1024;
 
     /// <summary>Looking up the element of an index entry in the store takes as long as scanning about so many.</summary>
@@ -25,9 +22,6 @@ internal sealed class SweepSlices(KeyspaceData data, ColdReader reader, ChangeCo
 
     /// <summary>Counts the empty records that stand for removed rows of paged collections.</summary>
     public (int Count, long NameBytes) Emptied { get; set; }
-
-    /// <summary>The bytes of the elements that are rewritten in one step, instead of a sweep.</summary>
-    public static long BytesInOneStep(KeyspaceData data) => Math.Min(BytesMax, data.Memory.WorkingBytes / 4);
 
     /// <summary>Runs one slice, and completes the sweep after its last.</summary>
     /// <param name="sweep">The sweep.</param>
@@ -172,7 +166,7 @@ internal sealed class SweepSlices(KeyspaceData data, ColdReader reader, ChangeCo
         RecordCursor walk = call.Elements.ScanFrom(entry, call.KindOf(from[0])!, from);
         for (long visited = 0, bytes = 0; walk.Step() && walk.Suffix is var suffix && suffix.AsSpan().SequenceCompareTo(next ?? to) < 0; visited++)
         {
-            if (visited == Length || bytes >= BytesMax)
+            if (visited == Length || bytes >= LargeKeyLimits.SweptBytesMax)
             {
                 next = suffix;
                 break;

@@ -22,7 +22,7 @@ internal sealed class SweepSurvivors(KeyspaceData data, EngineCall call)
     {
         Collection elements = entry.Elements!;
         List<StoredElement> survivors = [];
-        long room = SweepSlices.BytesInOneStep(data);
+        long room = LargeKeyLimits.BytesInOneStep(data.Memory.WorkingBytes);
         foreach (StoredElement survivor in StoredKindsOf(elements).SelectMany(kind => Walk(entry, kind!, hidden)))
         {
             room -= survivor.Suffix.Length + survivor.State.Cost;

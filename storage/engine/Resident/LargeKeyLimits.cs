@@ -13,6 +13,9 @@ internal readonly struct LargeKeyLimits(int? records, int? sentWholeBytes = null
     /// <summary>The records that a sweep or a sliced command changes while it holds a lock. They take a few milliseconds.</summary>
     public const int SliceRecordsMax = 256;
 
+    /// <summary>The bytes of the elements that a sweep removes while it holds a lock.</summary>
+    public const int SweptBytesMax = 1024 * 1024;
+
     private const int SlicesPerLargeKey = 16;
     private const int SlicesInWorkingMemory = 4;
     private const int WholeValueCopies = 4;
@@ -22,6 +25,9 @@ internal readonly struct LargeKeyLimits(int? records, int? sentWholeBytes = null
 
     /// <summary>The memory that a call needs to write every record of a collection.</summary>
     public static long CostOf(Collection elements) => (elements.Counts.Total * RecordCost) + elements.PayloadBytes;
+
+    /// <summary>The bytes of the elements that are rewritten in one step, instead of a sweep.</summary>
+    public static long BytesInOneStep(long workingBytes) => Math.Min(SweptBytesMax, workingBytes / SlicesInWorkingMemory);
 
     /// <summary>Whether a value that cannot be handled in parts may be loaded instead. Sending or rewriting it takes about four copies.</summary>
     public static bool MayLoadWhole(in RecordState value, long memoryMax) =>
