@@ -142,6 +142,8 @@ internal sealed class MeteredStore(IStore inner, StoreObservers meters) : IStore
 
         public ReadOnlySpan<byte> Value => inner.Value;
 
+        public long Skipped => inner.Skipped;
+
         public bool MoveNext()
         {
             try

@@ -7,22 +7,18 @@ internal static partial class PerfContext
 {
     private const int InternalDeleteSkippedCount = 11;
 
-    /// <summary>The tombstones that iterators have stepped over on this thread.</summary>
-    public static long SkippedTombstones
-    {
-        get
-        {
-            nint context = rocksdb_perfcontext_create();
-            ulong count = rocksdb_perfcontext_metric(context, InternalDeleteSkippedCount);
-            rocksdb_perfcontext_destroy(context);
-            return (long)count;
-        }
-    }
+    [ThreadStatic]
+    private static Handle? _ofThread;
+
+    /// <summary>The tombstones that iterators have stepped over on this thread. It is read for each row of a scan.</summary>
+    public static long SkippedTombstones =>
+        (long)rocksdb_perfcontext_metric((_ofThread ??= new Handle(rocksdb_perfcontext_create(), rocksdb_perfcontext_destroy)).DangerousGetHandle(), InternalDeleteSkippedCount);
 
     [LibraryImport(Library.Name)]
     private static partial nint rocksdb_perfcontext_create();
 
     [LibraryImport(Library.Name)]
+    [SuppressGCTransition]
     private static partial ulong rocksdb_perfcontext_metric(nint context, int metric);
 
     [LibraryImport(Library.Name)]
