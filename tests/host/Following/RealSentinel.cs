@@ -41,11 +41,16 @@ internal sealed class RealSentinel : IDisposable
         () => Client.Run("SENTINEL REPLICAS main") is var list && list.StartsWith($"*{count}\r", StringComparison.Ordinal) &&
             list.Split("\r\n").Count(word => word == "ok") == count);
 
+    public void Stop()
+    {
+        _process.Kill();
+        _process.WaitForExit();
+    }
+
     public void Dispose()
     {
         Client.Dispose();
-        _process.Kill();
-        _process.WaitForExit();
+        Stop();
         _process.Dispose();
         _ports.Dispose();
         _directory.Dispose();

@@ -40,6 +40,9 @@ public sealed class RedisSentinelTests
         await AwaitReconfigurationAsync(admin);
         Assert.AreEqual(":3\r\n", admin.Run("INCR n"));
 
+        // Once the node follows that master, it accepts the Sentinel's transaction, which disconnects all clients.
+        sentinel.Stop();
+        await Eventually.HoldsAsync("the Sentinel has disconnected", () => admin.Run("INFO clients").Contains("connected_clients:1\r", StringComparison.Ordinal));
         admin.Do("MULTI", $"SLAVEOF 127.0.0.1 {redis.Port}", "CONFIG REWRITE", "EXEC");
         await admin.CatchUpAsync(redis.Client);
         Assert.AreEqual(":0\r\n", admin.Run("EXISTS n"));
