@@ -56,7 +56,10 @@ internal sealed class BudgetNode : IAsyncDisposable
         return Replies.Read();
     }
 
-    public bool IsWrite(string[] command) => _node.Server.Table.Find(Testing.CommandLine.ToArgs(Testing.CommandLine.ToBytes(command)), out _)!.Spec.Has(CommandFlags.Write);
+    /// <summary>Whether a command, or one that its script calls, may write.</summary>
+    public bool IsWrite(string[] command) => command is ["EVAL", var script, ..]
+        ? script.Split("redis.call('").Skip(1).Any(call => IsWrite([call[..call.IndexOf('\'', StringComparison.Ordinal)]]))
+        : _node.Server.Table.Find(Testing.CommandLine.ToArgs(Testing.CommandLine.ToBytes(command)), out _)!.Spec.Has(CommandFlags.Write);
 
     /// <summary>Leaves all data in the store alone.</summary>
     public Task UnloadAsync() => _node.Server.Keyspace.ReloadAsync();
