@@ -12,6 +12,12 @@ public static class RandomElements
     /// came up.</summary>
     private const long WalkFromOneIn = 3;
 
+    /// <summary>The same for more than <see cref="FewElements"/>. A large collection may be on disk, where a draw costs as much as
+    /// walking past so many elements.</summary>
+    private const long LargeWalkFromOneIn = 64;
+
+    private const long FewElements = 256;
+
     /// <summary>Draws for each wanted element; as many are far from likely to be needed.</summary>
     private const long DrawsPerElement = 8;
 
@@ -28,9 +34,9 @@ public static class RandomElements
         ArgumentNullException.ThrowIfNull(visit);
         long count = key.Count(type);
         SortedSet<byte[]> chosen = NewNames();
-        if (wanted <= count / WalkFromOneIn)
+        if (wanted <= count / (wanted <= FewElements ? WalkFromOneIn : LargeWalkFromOneIn) && !TryDraw(key, type.Kind, wanted, chosen, visit))
         {
-            Draw(key, type.Kind, wanted, chosen, visit);
+            return;
         }
 
         ElementCursor? ordered = wanted >= count ? key.ScanInserted(type.Kind) : null;
@@ -40,13 +46,14 @@ public static class RandomElements
     private static SortedSet<byte[]> NewNames() =>
         new(Comparer<byte[]>.Create(static (left, right) => left.AsSpan().SequenceCompareTo(right)));
 
-    private static void Draw(Key key, RecordKind kind, long wanted, SortedSet<byte[]> chosen, ElementVisitor visit)
+    /// <returns>False if there is nothing to draw, or the call has to run again.</returns>
+    private static bool TryDraw(Key key, RecordKind kind, long wanted, SortedSet<byte[]> chosen, ElementVisitor visit)
     {
         for (long draws = wanted * DrawsPerElement; draws > 0 && chosen.Count < wanted; draws--)
         {
             if (!key.TryDraw(kind, out ElementCursor? drawn))
             {
-                return;
+                return false;
             }
 
             if (chosen.Add(drawn.Element.ToArray()))
@@ -54,6 +61,8 @@ public static class RandomElements
                 visit(drawn.Element, drawn.Value);
             }
         }
+
+        return true;
     }
 
     /// <summary>Goes through the elements not yet chosen and takes each with the chance that makes every choice of the
@@ -73,6 +82,7 @@ public static class RandomElements
             if (random.NextInt64(left) < missing)
             {
                 visit(walk.Element, walk.Value);
+                walk.Retain();
                 missing--;
             }
 

@@ -399,4 +399,10 @@ public abstract class ElementCursor
     /// <summary>Goes to the next element.</summary>
     /// <returns>False when there is none.</returns>
     public abstract bool MoveNext();
+
+    /// <summary>Keeps the current element in memory if the call writes. Changing it after the walk then needs no read of the store,
+    /// which would make the call run again and choose anew.</summary>
+    public virtual void Retain()
+    {
+    }
 }

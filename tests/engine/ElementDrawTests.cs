@@ -3,6 +3,8 @@ using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Modules;
 using Marekvs.Abstractions.Records;
 using Marekvs.Abstractions.Storage;
+using Marekvs.Modules.Sets;
+using Marekvs.Storage.Engine.Resident;
 using Marekvs.Testing;
 
 namespace Marekvs.Storage.Engine.Tests;
@@ -82,6 +84,53 @@ public sealed class ElementDrawTests
         Assert.IsLessThan(150 * Draws, store.Rows - before);
     }
 
+    /// <summary>A large budget keeps what was read between runs, and a small one reads directly. Few members are drawn, and a
+    /// large share is chosen in one walk.</summary>
+    [TestMethod]
+    [DataRow(64 * 1024 * 1024, 250, 150 * 250)]
+    [DataRow(1024 * 1024, 250, 150 * 250)]
+    [DataRow(64 * 1024 * 1024, 4000, 20_000)]
+    [DataRow(1024 * 1024, 4000, 20_000)]
+    public async Task Spop_OfManyMembers_ReadsNoMoreThanChoosingThem(int budget, int popped, int rowsMax)
+    {
+        const int Members = 10_000;
+        var store = new CountingStore(new SortedStore());
+        await using KeyspaceRunner runner = await OpenSetAsync(store, Members, budget);
+        (long rows, long lookups) = (store.Rows, store.Lookups);
+
+        Assert.StartsWith($"*{popped}\r\n", runner.Run($"SPOP s {popped}"));
+
+        Assert.AreEqual(lookups, store.Lookups);
+        Assert.IsLessThan(rowsMax, store.Rows - rows);
+        Assert.AreEqual($":{Members - popped}\r\n", runner.Run("SCARD s"));
+    }
+
+    [TestMethod]
+    public async Task Srandmember_OfALargeShare_ReadsTheSetAboutOnce()
+    {
+        const int Members = 10_000;
+        var store = new CountingStore(new SortedStore());
+        await using KeyspaceRunner runner = await OpenSetAsync(store, Members, budget: 1024 * 1024);
+        long rows = store.Rows;
+
+        Assert.StartsWith("*3000\r\n", runner.Run("SRANDMEMBER s 3000"));
+
+        Assert.IsLessThan(2 * Members, store.Rows - rows);
+    }
+
+    [TestMethod]
+    public void Windows_OfALongCall_ReachAllHashes_AndAreTheSameInEachRun()
+    {
+        const long Elements = 1_000_000_000;
+        var windows = new DrawWindows(seed: 1);
+        DrawWindow[] first = [.. Enumerable.Range(0, 20_000).Select(_ => windows.Next(Elements))];
+
+        windows.Restart();
+
+        Assert.IsGreaterThan(19_990, first.DistinctBy(window => window.Start).Count());
+        CollectionAssert.AreEqual(first, first.Select(_ => windows.Next(Elements + 1000)).ToArray());
+    }
+
     [TestMethod]
     public async Task Draw_FewNamesLeft_FindsThem()
     {
@@ -99,6 +148,21 @@ public sealed class ElementDrawTests
         Assert.AreEqual("*2\r\n$4\r\nn499\r\n$4\r\nn499\r\n", runner.Run("DRAW bag 2"));
         runner.Run("BAG.REMOVE bag n499");
         Assert.AreEqual("*0\r\n", runner.Run("DRAW bag 2"));
+    }
+
+    /// <summary>Leaves the set <c>s</c> in the store alone.</summary>
+    private static async Task<KeyspaceRunner> OpenSetAsync(IStore store, int members, int budget)
+    {
+        var runner = new KeyspaceRunner(new RunnerSettings(Shards: 1, MemoryMax: budget, ResidentElementsMax: 10), store, new SetsModule());
+        foreach (int[] added in Enumerable.Range(0, members).Chunk(100))
+        {
+            runner.Run($"SADD s {string.Join(' ', added)}");
+        }
+
+        await runner.Keyspace.CheckpointAsync();
+        await runner.ReopenAsync();
+        runner.Run("SCARD s");
+        return runner;
     }
 
     private static KeyspaceRunner Open(IStore store) => new(
@@ -135,10 +199,11 @@ public sealed class ElementDrawTests
         }
     }
 
-    /// <summary>Counts the rows that scans give.</summary>
+    /// <summary>Counts lookups, and the rows that scans give.</summary>
     private sealed class CountingStore(IStore store) : IStore
     {
         public long Rows;
+        public long Lookups;
 
         public ulong Watermark => store.Watermark;
 
@@ -146,7 +211,11 @@ public sealed class ElementDrawTests
 
         public long SizeBytes => store.SizeBytes;
 
-        public byte[]? Get(ReadOnlySpan<byte> key) => store.Get(key);
+        public byte[]? Get(ReadOnlySpan<byte> key)
+        {
+            Interlocked.Increment(ref Lookups);
+            return store.Get(key);
+        }
 
         public IStoreScan Scan(ReadOnlySpan<byte> from, ReadOnlySpan<byte> to, bool reverse = false) =>
             new CountingScan(this, store.Scan(from, to, reverse));

@@ -54,6 +54,16 @@ internal sealed class CallPages(KeyspaceData data, ColdReader reader, ColdNeeds 
     /// <summary>Asks the store at once whether it lacks an element, if the call <see cref="MissesInVain"/>.</summary>
     public bool FindsAbsentAtOnce(KeyEntry entry, ReadOnlySpan<byte> suffix) => MissesInVain && !reader.HasElement(entry, suffix);
 
+    /// <summary>Loads an element of a page that the call has, for <see cref="Abstractions.Records.ElementCursor.Retain"/>.</summary>
+    public void Retain(Collection elements, byte[] suffix, in RecordState state)
+    {
+        // After a miss, memory may hold writes over stored elements that were taken for absent.
+        if (!_isReading && needs.IsEmpty && !elements.Knows(suffix))
+        {
+            elements.Load(suffix, state);
+        }
+    }
+
     /// <summary>Loads the elements that a call which <see cref="ReadsAtOnce"/> has missed.</summary>
     /// <returns>Whether there were any, so that it has to run again.</returns>
     public bool LoadMissing()
@@ -122,7 +132,7 @@ internal sealed class CallPages(KeyspaceData data, ColdReader reader, ColdNeeds 
         needs.Add(RangeRequest(entry, tag, low, high, bytesMax));
 
     /// <summary>Where the call draws from a paged collection.</summary>
-    public DrawWindows DrawWindowsOf(Collection elements) => Supplies.DrawWindows.Of(elements);
+    public DrawWindows DrawWindowsOf(Collection elements, Random random) => Supplies.DrawWindows.Of(elements, random);
 
     private static ElementPageRequest RangeRequest(KeyEntry entry, byte tag, byte[] low, byte[] high, int bytesMax) =>
         new(entry, entry.Elements!, entry.Elements!.Generation, entry.Elements.TrimVersion, tag, low, Reverse: false, bytesMax, high);

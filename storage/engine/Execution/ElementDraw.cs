@@ -35,17 +35,17 @@ internal static class ElementDraw
             return null;
         }
 
-        DrawWindows windows = call.Pages.DrawWindowsOf(elements);
+        DrawWindows windows = call.Pages.DrawWindowsOf(elements, random);
         int bytesMax = (int)Math.Clamp(windows.ElementsMax * elements.AverageBytes, PageBytes, int.MaxValue);
         DrawWindow window = default;
         for (int i = 0; i < WindowsMax; i++)
         {
-            window = windows.Next(count, random);
+            window = windows.Next(count);
             (byte[] low, byte[] high) = BoundsOf(kind, window);
             ElementPage? page = call.Pages.FindRange(entry, kind.Tag, low, high, bytesMax);
             if (page is null)
             {
-                foreach (DrawWindow coming in windows.Coming(count, random))
+                foreach (DrawWindow coming in windows.Coming(count))
                 {
                     (byte[] from, byte[] to) = BoundsOf(kind, coming);
                     call.Pages.RequestRange(entry, kind.Tag, from, to, bytesMax);
@@ -59,6 +59,7 @@ internal static class ElementDraw
             if (window.Acceptance * limit < seen)
             {
                 Look(call, elements, page, low, high, (long)(window.Choice * seen), out StoredElement drawn);
+                call.Pages.Retain(elements, drawn.Suffix, drawn.State);
                 return new DrawnElement(call, kind, drawn);
             }
         }
@@ -76,8 +77,8 @@ internal static class ElementDraw
             end >= DrawWindows.HashCount ? [(byte)(kind.Tag + 1)] : ElementSuffix.At(kind, (uint)end));
     }
 
-    /// <summary>Goes through the elements in a window that readers see: what is in memory, then what only the store has.
-    /// </summary>
+    /// <summary>Goes through the elements in a window that readers see, in the order of their suffixes. That does not depend on
+    /// which of them are in memory, so each run of a call draws the same ones.</summary>
     /// <param name="call">The call.</param>
     /// <param name="elements">The collection.</param>
     /// <param name="page">What the store has there.</param>
@@ -97,30 +98,25 @@ internal static class ElementDraw
     {
         long seen = 0;
         found = default;
-        for (ElementTree.Position at = elements.Tree.Seek(low); at.IsValid; at = at.Next())
+        ElementTree.Position at = elements.Tree.Seek(low);
+        for (int row = page.CountBefore(low), end = page.CountBefore(high); ;)
         {
-            if (at.SuffixBytes.SequenceCompareTo(high) >= 0)
+            byte[] limit = row < end ? page.Rows[row].Suffix : high;
+            int order = at.IsValid ? at.SuffixBytes.SequenceCompareTo(limit) : 1;
+            if (row == end && order >= 0)
             {
                 break;
             }
 
-            if (call.IsSeen(at) && seen++ == index)
+            // Where both have an element, memory is newer.
+            if ((order <= 0 ? call.IsSeen(at) : call.IsSeen(page.Rows[row].State)) && seen++ == index)
             {
-                found = new StoredElement(at.Suffix, at.State);
+                found = order <= 0 ? new StoredElement(at.Suffix, at.State) : page.Rows[row];
                 return index;
             }
-        }
 
-        int end = page.CountBefore(high);
-        for (int i = page.CountBefore(low); i < end; i++)
-        {
-            StoredElement row = page.Rows[i];
-            bool isKnown = elements.Tree.Find(row.Suffix).IsValid;
-            if (!isKnown && call.IsSeen(row.State) && seen++ == index)
-            {
-                found = row;
-                return index;
-            }
+            at = order <= 0 ? at.Next() : at;
+            row += order >= 0 ? 1 : 0;
         }
 
         return seen;

@@ -83,6 +83,8 @@ internal sealed class PagedCursor : RecordCursor
 
     public override void Resume(byte[] removed) => Seek(_reverse ? removed : [.. removed, 0]);
 
+    public override void Retain() => _call.Pages.Retain(_entry.Elements!, _suffix, _state);
+
     public override bool Step() => Step(skipsTombstones: false);
 
     protected override bool StepOverTombstones() => Step(skipsTombstones: true);

@@ -1,3 +1,6 @@
+using System.Buffers.Binary;
+using System.IO.Hashing;
+
 namespace Marekvs.Storage.Engine.Resident;
 
 /// <summary>A range of hashes laid at random: those from <paramref name="Start"/>, which may lie before the first, up
@@ -6,11 +9,11 @@ namespace Marekvs.Storage.Engine.Resident;
 internal readonly record struct DrawWindow(long Start, long Width, double Acceptance, double Choice);
 
 /// <summary>
-/// The windows of one paged collection that a call draws from. They are kept until the call ends, in their order: a run
-/// that laid others than the run before would need other pages of the store, and would be taken back for ever; and a
-/// call whose luck were tried again whenever a page is missing would end up with elements that need none.
+/// The windows of one paged collection that a call draws from. They follow from a seed, so each run has the same: one
+/// that laid others would need other pages of the store, and would be rolled back for ever; and a call whose luck were
+/// tried again whenever a page is missing would end up with elements that need none.
 /// </summary>
-internal sealed class DrawWindows
+internal sealed class DrawWindows(long seed)
 {
     /// <summary>All hashes.</summary>
     public const long HashCount = 1L << 32;
@@ -18,13 +21,11 @@ internal sealed class DrawWindows
     /// <summary>Elements a window holds on average, unless they are large.</summary>
     public const int ElementsWantedMax = 16;
 
-    /// <summary>Windows a call lays; later draws of the same call take them again with another choice, so that what a
-    /// call holds in memory is bounded.</summary>
-    private const int WindowsMax = 4096;
+    /// <summary>The bits of the element count that decide a window's width, so that others' writes between two runs rarely change it.</summary>
+    private const int CountBits = 4;
 
     private const int AheadAtLeast = 4;
 
-    private readonly List<DrawWindow> _windows = [];
     private long _next;
 
     /// <summary>The collection's generation when the windows were laid.</summary>
@@ -40,35 +41,34 @@ internal sealed class DrawWindows
     public void Restart() => _next = 0;
 
     /// <summary>The next window.</summary>
-    public DrawWindow Next(long elements, Random random)
-    {
-        int at = (int)(_next++ % WindowsMax);
-        Lay(at + 1, elements, random);
-        return _next <= WindowsMax
-            ? _windows[at]
-            : _windows[at] with { Acceptance = random.NextDouble(), Choice = random.NextDouble() };
-    }
+    public DrawWindow Next(long elements) => At(_next++, elements);
 
     /// <summary>The window last given and some that will come next, to be asked for at once: as many as there were
     /// before, so that a call with many draws runs only a few times.</summary>
-    public IEnumerable<DrawWindow> Coming(long elements, Random random)
+    public IEnumerable<DrawWindow> Coming(long elements)
     {
-        int at = (int)((_next - 1) % WindowsMax);
-        int end = Math.Min(WindowsMax, at + Math.Max(AheadAtLeast, at));
-        Lay(end, elements, random);
-        return _windows.Take(at..end);
+        for (long at = _next - 1, end = at + Math.Max(AheadAtLeast, at); at < end; at++)
+        {
+            yield return At(at, elements);
+        }
     }
 
-    private void Lay(int count, long elements, Random random)
+    private DrawWindow At(long index, long elements)
     {
-        while (_windows.Count < count)
-        {
-            long width = Math.Clamp((long)((double)HashCount * ElementsWanted / elements), 1, HashCount);
+        int ignoredBits = Math.Max(0, (int)long.Log2(elements) + 1 - CountBits);
+        long width = Math.Clamp((long)((double)HashCount * ElementsWanted / (elements | ((1L << ignoredBits) - 1))), 1, HashCount);
 
-            // As many windows begin before the first hash as end behind the last, so that every hash is in equally many.
-            long start = width == HashCount ? 0 : random.NextInt64(1 - width, HashCount);
-            _windows.Add(new DrawWindow(start, width, random.NextDouble(), random.NextDouble()));
-        }
+        // As many windows begin before the first hash as end behind the last, so that every hash is in equally many.
+        long start = width == HashCount ? 0 : 1 - width + (long)(Uniform(3 * index) * (HashCount + width - 1));
+        return new DrawWindow(start, width, Uniform((3 * index) + 1), Uniform((3 * index) + 2));
+    }
+
+    /// <summary>A pseudorandom number from 0 up to, but excluding, 1.</summary>
+    private double Uniform(long index)
+    {
+        Span<byte> counter = stackalloc byte[sizeof(long)];
+        BinaryPrimitives.WriteInt64LittleEndian(counter, index);
+        return (XxHash3.HashToUInt64(counter, seed) >> 11) / (double)(1L << 53);
     }
 }
 
@@ -77,11 +77,11 @@ internal sealed class DrawWindowCache
 {
     private readonly Dictionary<Collection, DrawWindows> _windows = [];
 
-    public DrawWindows Of(Collection elements)
+    public DrawWindows Of(Collection elements, Random random)
     {
         if (!_windows.TryGetValue(elements, out DrawWindows? windows) || windows.Generation != elements.Generation)
         {
-            _windows[elements] = windows = new DrawWindows
+            _windows[elements] = windows = new DrawWindows(random.NextInt64())
             {
                 Generation = elements.Generation,
                 ElementsWanted = RunRules.ShortWalk(elements, DrawWindows.ElementsWantedMax),
