@@ -35,6 +35,5 @@ internal static class StoreGuard
     /// <summary>Commands read through the cold readers, or run on the thread pool.</summary>
     private static bool RunsOnAnotherThread(Type? type, string method) =>
         type == typeof(LateReader) || type == typeof(LateApplier) || type == typeof(CallRunner) || type == typeof(Checkpointer) ||
-        ((type?.DeclaringType ?? type) == typeof(ColdReader) &&
-            (method.Contains("serve", StringComparison.OrdinalIgnoreCase) || method.Contains(nameof(ColdReader.ReadAhead), StringComparison.Ordinal)));
+        (type == typeof(ColdReader) && method == "Post");
 }

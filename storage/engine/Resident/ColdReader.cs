@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Runtime.CompilerServices;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
@@ -460,6 +461,7 @@ internal sealed class ColdReader : IDisposable
         Post(serve);
     }
 
+    [MethodImpl(MethodImplOptions.NoInlining)] // Simulations look for this stack frame.
     private void Post(Action request)
     {
         if (_isInline)
