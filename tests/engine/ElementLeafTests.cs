@@ -85,6 +85,23 @@ public sealed class ElementLeafTests
         Assert.AreEqual("as it was", Encoding.ASCII.GetString(read));
     }
 
+    [TestMethod]
+    [DataRow(10)]
+    [DataRow(400)]
+    public void EmptyRecords_TakeLittleMoreThanTheirSuffixes(int formerBytes)
+    {
+        foreach (RecordState state in new[] { Value(new string('v', formerBytes)), default })
+        {
+            for (int i = 0; i < 2000; i++)
+            {
+                Put(i, state);
+            }
+        }
+
+        Check();
+        Assert.IsLessThan(45 * _tree.Count, _tree.Bytes);
+    }
+
     private static byte[] Suffix(int name)
     {
         byte[] suffix = [(byte)'q', 0, 0, 0, 0];

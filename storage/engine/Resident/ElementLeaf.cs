@@ -5,7 +5,7 @@ namespace Marekvs.Storage.Engine.Resident;
 /// <summary>
 /// Neighbouring elements, with the leaves before and after. They lie in one block as <see cref="PackedElements"/> has
 /// them, but in the order in which they came; the leaf knows the place of each. What is too large or too rich for a block
-/// lies aside, as objects.
+/// lies aside, as objects. An empty record is a suffix in the block and a bit, so removing a stored element allocates nothing.
 /// </summary>
 /// <remarks>A block is only added to, and when it is full what is still in use moves into a new one. So whoever reads an
 /// old value is not disturbed, and the garbage collector sees two objects for some dozen elements.</remarks>
@@ -23,6 +23,12 @@ internal sealed class ElementLeaf : ElementNode
     /// <summary>A smaller block is not replaced for being mostly empty.</summary>
     private const int ShrinkFrom = 512;
 
+    /// <summary>An emptied element keeps its place in the block if that wastes at most this many bytes.</summary>
+    private const int DeadContentMax = 64;
+
+    private static readonly RecordState NoRecord;
+    private static readonly RecordState SuffixOnly = RecordState.Derived;
+
     private readonly LeafRow _row;
     private PerElement<ushort> _places;
     private PerElement<ElementMarks> _marks;
@@ -37,6 +43,9 @@ internal sealed class ElementLeaf : ElementNode
 
     private Aside[] _aside = [];
     private ulong _asideInUse;
+
+    // Bit i: element i is an empty record, and only its suffix in the block counts.
+    private ulong _empty;
     private bool _isDirty;
     private bool _grewAtEnd;
 
@@ -62,27 +71,30 @@ internal sealed class ElementLeaf : ElementNode
     public byte[] Block => _block ?? Unfold();
 
     /// <summary>What the elements would take as one packed block; null when some cannot be packed.</summary>
-    public int? PackedBytes => _asideInUse == 0 ? PackedElements.First + _used : null;
+    public int? PackedBytes => (_asideInUse | _empty) == 0 ? PackedElements.First + _used : null;
 
     /// <summary>The first suffix, for which nothing is unfolded.</summary>
     public ReadOnlySpan<byte> FirstSuffix =>
         _folded is null ? SuffixAt(0) : PackedElements.SuffixAt(_folded, PackedElements.First);
 
     public override ReadOnlySpan<byte> SuffixAt(int at) =>
-        IsPacked(at) ? PackedElements.SuffixAt(Block, _places[at]) : AsideAt(at).Suffix;
+        IsInBlock(at) ? PackedElements.SuffixAt(Block, _places[at]) : AsideAt(at).Suffix;
 
-    /// <summary>Whether an element lies in the block.</summary>
-    public bool IsPacked(int at) => _places[at] < FirstAside;
+    /// <summary>The suffix as an array that may be kept.</summary>
+    public byte[] KeepSuffix(int at) => IsInBlock(at) ? SuffixAt(at).ToArray() : AsideAt(at).Suffix;
+
+    /// <summary>Whether an element's record lies in the block.</summary>
+    public bool IsPacked(int at) => IsInBlock(at) && (_empty & (1UL << at)) == 0;
 
     /// <summary>Where it begins there.</summary>
     public int PlaceOf(int at) => _places[at];
 
-    /// <summary>An element that does not.</summary>
-    public ref Aside AsideAt(int at) => ref _aside[_places[at] - FirstAside];
+    /// <summary>A record that does not.</summary>
+    public ref readonly RecordState UnpackedAt(int at) => ref IsInBlock(at) ? ref NoRecord : ref AsideAt(at).State;
 
     public ref ElementMarks MarksAt(int at) => ref _marks[at];
 
-    public bool IsVisible(int at) => IsPacked(at) || AsideAt(at).State.IsVisible;
+    public bool IsVisible(int at) => IsPacked(at) || UnpackedAt(at).IsVisible;
 
     /// <summary>Visible elements before one.</summary>
     public int Rank(int at)
@@ -128,6 +140,8 @@ internal sealed class ElementLeaf : ElementNode
         _grewAtEnd = at == Count;
         InsertInto(_places, at, place);
         InsertInto(_marks, at, marks);
+        _empty = (_empty & BitsBelow(at)) | ((_empty & ~BitsBelow(at)) << 1);
+        NoteEmpty(at, state);
         InsertHead(at, suffix);
         Mark(at, marks);
         Reweigh(state.IsVisible ? 1 : 0);
@@ -137,19 +151,20 @@ internal sealed class ElementLeaf : ElementNode
     public void Replace(int at, ReadOnlySpan<byte> suffix, in RecordState state, ElementMarks marks)
     {
         int change = (state.IsVisible ? 1 : 0) - (IsVisible(at) ? 1 : 0);
-        if (IsPacked(at) || PackedElements.CanHold(suffix, state))
+        if (!IsInBlock(at) && !PackedElements.CanHold(suffix, PackedFormOf(state)))
+        {
+            _row.Bytes += state.Cost - AsideAt(at).State.Cost;
+            AsideAt(at).State = state;
+        }
+        else if (!state.IsEmpty || !IsInBlock(at) || PackedElements.ContentAt(Block, _places[at]).Length > DeadContentMax)
         {
             ushort place = Put(suffix, state);
             Free(at);
             _places[at] = place;
             Shrink();
         }
-        else
-        {
-            _row.Bytes += state.Cost - AsideAt(at).State.Cost;
-            AsideAt(at).State = state;
-        }
 
+        NoteEmpty(at, state);
         Mark(at, marks);
         Reweigh(change);
     }
@@ -160,6 +175,7 @@ internal sealed class ElementLeaf : ElementNode
         Free(at);
         RemoveFrom<ushort>(_places, at);
         RemoveFrom<ElementMarks>(_marks, at);
+        _empty = (_empty & BitsBelow(at)) | ((_empty >> 1) & ~BitsBelow(at));
         RemoveHead(at);
         Shrink();
     }
@@ -220,7 +236,7 @@ internal sealed class ElementLeaf : ElementNode
             // Dots are told from the first of their block, so they are written anew.
             RecordState state = right.IsPacked(i)
                 ? PackedElements.StateAt(right.Block, right._places[i])
-                : right.AsideAt(i).State;
+                : right.UnpackedAt(i);
             Insert(Count, right.SuffixAt(i), state, right._marks[i]);
             right.Free(i);
         }
@@ -265,6 +281,16 @@ internal sealed class ElementLeaf : ElementNode
     /// <summary>Lets go of the block, if it was only unfolded to be read.</summary>
     public void DropUnfolded() => _block = _folded is null ? _block : null;
 
+    private static ulong BitsBelow(int at) => (1UL << at) - 1;
+
+    private static ref readonly RecordState PackedFormOf(in RecordState state) => ref state.IsEmpty ? ref SuffixOnly : ref state;
+
+    private bool IsInBlock(int at) => _places[at] < FirstAside;
+
+    private ref Aside AsideAt(int at) => ref _aside[_places[at] - FirstAside];
+
+    private void NoteEmpty(int at, in RecordState state) => _empty = state.IsEmpty ? _empty | (1UL << at) : _empty & ~(1UL << at);
+
     private byte[] Unfold()
     {
         _row.NoteUnfolded(this);
@@ -292,22 +318,23 @@ internal sealed class ElementLeaf : ElementNode
     private ushort Put(ReadOnlySpan<byte> suffix, in RecordState state)
     {
         byte[] block = Open();
-        if (!PackedElements.CanHold(suffix, state))
+        ref readonly RecordState packed = ref PackedFormOf(state);
+        if (!PackedElements.CanHold(suffix, packed))
         {
             return PutAside(new Aside { Suffix = suffix.ToArray(), State = state });
         }
 
-        int size = PackedElements.SizeOf(block, suffix, state);
+        int size = PackedElements.SizeOf(block, suffix, packed);
         if (size > block.Length - _end)
         {
             // One that only grows needs room until it is full; where elements come and go, more spares moves.
             int missing = _end == PackedElements.First + _used ? _used * (Fanout - Count) / (Count + 1) : int.MaxValue;
             Renew(size + Math.Min(missing, Math.Max(_used / 2, 2 * size)));
-            size = PackedElements.SizeOf(_block, suffix, state);
+            size = PackedElements.SizeOf(_block, suffix, packed);
         }
 
         int place = _end;
-        PackedElements.Put(_block, place, suffix, state, ElementMarks.None);
+        PackedElements.Put(_block, place, suffix, packed, ElementMarks.None);
         _end += size;
         _used += size;
         return (ushort)place;
@@ -330,7 +357,7 @@ internal sealed class ElementLeaf : ElementNode
     /// <summary>The place of an element is in use no longer.</summary>
     private void Free(int at)
     {
-        if (IsPacked(at))
+        if (IsInBlock(at))
         {
             _used -= PackedElements.Next(Open(), _places[at]) - _places[at];
             return;
@@ -349,13 +376,14 @@ internal sealed class ElementLeaf : ElementNode
         int used = _used;
         for (int i = from; i < Count; i++)
         {
-            right._places[i - from] = IsPacked(i) ? _places[i] : right.PutAside(AsideAt(i));
+            right._places[i - from] = IsInBlock(i) ? _places[i] : right.PutAside(AsideAt(i));
             right.Mark(i - from, _marks[i]);
             right.Weight += IsVisible(i) ? 1 : 0;
             Free(i);
         }
 
         (right._used, right.Count) = (used - _used, Count - from);
+        (right._empty, _empty) = (_empty >> from, _empty & BitsBelow(from));
         Weight -= right.Weight;
         Count = from;
     }
@@ -370,7 +398,7 @@ internal sealed class ElementLeaf : ElementNode
         _end = PackedElements.First;
         for (int i = 0; i < Count; i++)
         {
-            if (IsPacked(i))
+            if (IsInBlock(i))
             {
                 ReadOnlySpan<byte> element = old[_places[i]..PackedElements.Next(old, _places[i])];
                 element.CopyTo(block.AsSpan(_end));
@@ -384,7 +412,7 @@ internal sealed class ElementLeaf : ElementNode
     }
 
     /// <summary>An element that does not lie in the block.</summary>
-    internal struct Aside
+    private struct Aside
     {
         public byte[] Suffix;
 

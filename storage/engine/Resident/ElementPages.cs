@@ -7,8 +7,8 @@ internal readonly record struct StoredElement(byte[] Suffix, RecordState State);
 /// <paramref name="High"/>, in order.</summary>
 internal sealed record ElementPage(byte[] Low, byte[] High, StoredElement[] Rows)
 {
-    /// <summary>The deleted rows that the store stepped over before each row, and after the last.</summary>
-    public List<long>? SkippedBefore { get; init; }
+    /// <summary>The deleted rows that the store stepped over before a row, by its index, or after the last.</summary>
+    public Dictionary<int, long>? SkippedBefore { get; init; }
 
     /// <summary>Whether it stands for one of the <see cref="ResidentRanges"/>, and was not read.</summary>
     public bool IsResident { get; init; }

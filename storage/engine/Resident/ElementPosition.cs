@@ -31,7 +31,7 @@ internal sealed partial class ElementTree
         public int Index => _at;
 
         /// <summary>The element's suffix, to be kept.</summary>
-        public byte[] Suffix => IsPacked ? SuffixBytes.ToArray() : Leaf!.AsideAt(_at).Suffix;
+        public byte[] Suffix => Leaf?.KeepSuffix(_at) ?? SuffixBytes.ToArray();
 
         /// <summary>The element's suffix, to be looked at; it outlasts changes of the tree.</summary>
         public ReadOnlySpan<byte> SuffixBytes =>
@@ -42,7 +42,7 @@ internal sealed partial class ElementTree
         public byte Tag => _holder is BundleReader bundle ? bundle.TagAt(_at) : SuffixBytes[0];
 
         /// <summary>The record of an element that is not packed, without the collection's <see cref="Restamp"/>.</summary>
-        public ref readonly RecordState Unpacked => ref Leaf!.AsideAt(_at).State;
+        public ref readonly RecordState Unpacked => ref Leaf!.UnpackedAt(_at);
 
         /// <summary>The element's record.</summary>
         public RecordState State => IsPacked ? PackedElements.WithCopy(ReadHead(out ReadOnlySpan<byte> payload), payload) : Restamped(Unpacked);

@@ -12,7 +12,7 @@ internal sealed class ElementReader(IStore store, HeapRoom room)
     public const int RowCost = 64;
 
     /// <summary>The capacity up to which a thread keeps its buffer of rows.</summary>
-    private const int RowsKeptMax = 256;
+    private const int RowsKeptMax = 1024;
 
     [ThreadStatic]
     private static List<StoredElement>? _rows;
@@ -42,8 +42,8 @@ internal sealed class ElementReader(IStore store, HeapRoom room)
         using IStoreScan scan = Open(request.Entry, request.Elements.ObjectId, low, high, request.Reverse, out int prefix);
         long bytes = 0;
         long granted = HeapRoom.AskFrom;
-        List<long> skipped = [];
-        while (MoveNext(scan, skipped))
+        Dictionary<int, long>? skipped = null;
+        while (MoveNext(scan, rows.Count, ref skipped))
         {
             if (bytes >= granted)
             {
@@ -65,7 +65,7 @@ internal sealed class ElementReader(IStore store, HeapRoom room)
         if (request.Reverse)
         {
             rows.Reverse();
-            skipped.Reverse();
+            skipped = skipped?.ToDictionary(gap => rows.Count - gap.Key, static gap => gap.Value);
         }
 
         var page = new ElementPage(low, high, [.. rows]) { SkippedBefore = skipped };
@@ -74,11 +74,15 @@ internal sealed class ElementReader(IStore store, HeapRoom room)
         return page;
     }
 
-    private static bool MoveNext(IStoreScan scan, List<long> skipped)
+    private static bool MoveNext(IStoreScan scan, int row, ref Dictionary<int, long>? skipped)
     {
         long before = scan.Skipped;
         bool hasRow = scan.MoveNext();
-        skipped.Add(scan.Skipped - before);
+        if (scan.Skipped - before is > 0 and long count)
+        {
+            (skipped ??= [])[row] = count;
+        }
+
         return hasRow;
     }
 

@@ -73,7 +73,7 @@ internal sealed class ResidentRanges
         long deleted = 0;
         for (int row = 0, first = 0; row <= rows.Length; row++)
         {
-            deleted += page.SkippedBefore?[row] ?? 0;
+            deleted += page.SkippedBefore?.GetValueOrDefault(row) ?? 0;
             if (row < rows.Length &&
                 (!rows[row].State.IsVisible || (hasRemovals && tree.Find(rows[row].Suffix) is { IsValid: true, IsVisible: false })))
             {
