@@ -476,7 +476,8 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
         }
 
         _progressAt = now;
-        if (!IsStill(buckets.Partition) || (!buckets.HasUncoveredWrites && TryLeaveToStreams(buckets.Partition, buckets.Applied)))
+        if (!IsStill(buckets.Partition) || (!buckets.HasUncoveredWrites && TryLeaveToStreams(buckets.Partition, buckets.Applied)) ||
+            (IsRoutine(buckets) && _candidates.IsChanging(buckets.Partition, buckets.Sums)))
         {
             _closer--;
             CloseRound(now);
@@ -513,6 +514,10 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
 
         _unlisted.Enqueue(open.Keys);
     }
+
+    /// <summary>Whether nobody waits for the repair of a partition, and nothing shows that the streams will fail to deliver.</summary>
+    private bool IsRoutine(BucketsMessage buckets) => _yieldsToStreams && !_wantedVectors && !buckets.HasUncoveredWrites &&
+        !shared.IsUrgent(buckets.Partition) && !shared.IsRequested(buckets.Partition) && !shared.IsGivenUp(buckets.Partition);
 
     private KeyListPages PagesOf(BucketsMessage buckets, byte[] differing)
     {

@@ -1,3 +1,5 @@
+using System.IO.Hashing;
+using System.Runtime.InteropServices;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Cluster;
 
@@ -17,6 +19,7 @@ internal sealed class RepairCandidates(IPartitionStore partitions, ReplicationOp
     private readonly Dictionary<ushort, (long Since, long LookAt)> _givenUp = [];
     private readonly long _stillMilliseconds = options.CompareMilliseconds / 4;
     private readonly Dictionary<ushort, (long Version, long Since)> _found = [];
+    private readonly Dictionary<ushort, (long Version, ulong OfPeer)> _inspected = [];
     private readonly long[] _seen = new long[Limits.Partitions];
     private readonly bool[] _isStill = new bool[Limits.Partitions];
     private int _turn;
@@ -40,7 +43,22 @@ internal sealed class RepairCandidates(IPartitionStore partitions, ReplicationOp
     }
 
     /// <summary>A partition equals the peer's.</summary>
-    public void Remove(ushort partition) => _found.Remove(partition);
+    public void Remove(ushort partition)
+    {
+        _found.Remove(partition);
+        _inspected.Remove(partition);
+    }
+
+    /// <summary>Notes the peer's bucket sums of a partition that differs.</summary>
+    /// <returns>Whether either side has changed since the last time, so that the difference may still end by itself: the peer may lag, or be
+    /// sweeping a trim. Always false when it is the partition's turn.</returns>
+    public bool IsChanging(ushort partition, ReadOnlySpan<ulong> sumsOfPeer)
+    {
+        (long, ulong) current = (partitions.VersionOf(partition), XxHash3.HashToUInt64(MemoryMarshal.AsBytes(sumsOfPeer)));
+        bool hasChanged = _inspected.GetValueOrDefault(partition) != current;
+        _inspected[partition] = current;
+        return hasChanged && !HasTurn(partition);
+    }
 
     /// <summary>The next partitions have their turn.</summary>
     /// <param name="isBehind">Whether the peer has applied what no stream will bring here.</param>
