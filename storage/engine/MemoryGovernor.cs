@@ -30,6 +30,10 @@ public sealed class MemoryGovernor
     /// <summary>About how long a large allocation takes to be filled and copied on busy cores.</summary>
     private const double InFlightSeconds = 0.06;
 
+    /// <summary>With less headroom than this, native memory is trimmed.</summary>
+    private const long TrimHeadroomBytes = 16 * Megabyte;
+
+    private static readonly TimeSpan TrimEvery = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan RaiseEvery = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(10);
 
@@ -55,6 +59,8 @@ public sealed class MemoryGovernor
     private long _heapLow;
     private long _collectedAt;
     private bool _mayRetry;
+
+    private (long ResidentBytes, long At) _trimmed;
 
     /// <summary>Governs this process.</summary>
     /// <param name="time">The clock.</param>
@@ -131,6 +137,11 @@ public sealed class MemoryGovernor
             (long resident, long heap) = (_process.ResidentBytes, _process.HeapBytes);
             (_residentLow, _heapLow) = (Math.Min(_residentLow, resident), Math.Min(_heapLow, heap));
             long headroom = _targetBytes - MarginBytes - resident;
+            if (headroom - comingBytes < TrimHeadroomBytes)
+            {
+                Trim(resident);
+            }
+
             if (headroom <= comingBytes && heap <= CompactedBytesMax)
             {
                 Compact(resident);
@@ -165,6 +176,16 @@ public sealed class MemoryGovernor
         {
             (_keyBytes, _limitKeys, _reserveBytes) = (keyBytes, limitKeys, reserveBytes);
             SetCeiling(long.MaxValue);
+        }
+    }
+
+    /// <summary>Frees what can go without stopping clients, which postpones the next compaction or makes it unnecessary.</summary>
+    private void Trim(long resident)
+    {
+        if (Math.Abs(resident - _trimmed.ResidentBytes) >= Megabyte && _time.GetElapsedTime(_trimmed.At) >= TrimEvery)
+        {
+            _trimmed = (resident, _time.GetTimestamp());
+            _process.TrimInBackground();
         }
     }
 

@@ -25,6 +25,9 @@ internal interface IProcessMemory
     /// <summary>Stops all threads, collects all garbage and returns free pages to the system.</summary>
     void Compact();
 
+    /// <summary>Returns unused pages outside the managed heap to the system, on another thread.</summary>
+    void TrimInBackground();
+
     /// <inheritdoc cref="HeapRoom.CollectInBackground"/>
     void CollectInBackground();
 }
@@ -38,7 +41,7 @@ internal sealed class ProcessMemory : IProcessMemory
     private static readonly SafeFileHandle? Statm = File.Exists(StatmPath) ? File.OpenHandle(StatmPath) : null;
 
     private int _collections;
-    private int _compactions;
+    private int _trims;
     private long _allocated;
 
     public long ResidentBytes
@@ -80,12 +83,17 @@ internal sealed class ProcessMemory : IProcessMemory
     {
         HeapRoom.OfProcess.GiveBack();
         NativeHeap.Trim();
-        if (int.IsPow2(++_compactions))
+    }
+
+    public void TrimInBackground() => _ = Task.Run(() =>
+    {
+        NativeHeap.Trim();
+        if (int.IsPow2(Interlocked.Increment(ref _trims)))
         {
             // Ever less often, as the runtime recompiles less code.
             AssemblyPages.Release();
         }
-    }
+    });
 
     /// <remarks>The collector's thread ends after 20 idle seconds. If the thread that restarts it wakes up first, as it does on busy cores,
     /// .NET 10 makes the collection a blocking compaction (dotnet/runtime issue 13238).</remarks>

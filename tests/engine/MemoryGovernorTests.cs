@@ -112,6 +112,21 @@ public sealed class MemoryGovernorTests
         }
     }
 
+    [TestMethod]
+    public void FreeNativeMemory_IsReturnedWithoutStoppingClients()
+    {
+        SetTarget(50, 240);
+        for (int tick = 0; tick < 500; tick++)
+        {
+            _time.Advance(TimeSpan.FromMilliseconds(100));
+            _process.FreeNative += Megabyte;
+            _governor.Check(0);
+            Assert.IsLessThan(240 * Megabyte, _process.ResidentBytes);
+        }
+
+        Assert.AreEqual(0, _process.Compactions);
+    }
+
     private void SetTarget(int keyMegabytes, int targetMegabytes)
     {
         _keyBytesMax = keyMegabytes * Megabyte;
@@ -139,11 +154,13 @@ public sealed class MemoryGovernorTests
     {
         public long Other { get; set; } = 140 * Megabyte;
 
+        public long FreeNative { get; set; }
+
         public long Keys { get; set; }
 
         public int Compactions { get; private set; }
 
-        public long ResidentBytes => Other + CommittedBytes;
+        public long ResidentBytes => Other + FreeNative + CommittedBytes;
 
         public long HeapBytes { get; set; }
 
@@ -157,6 +174,8 @@ public sealed class MemoryGovernorTests
         }
 
         public void Compact() => (CommittedBytes, HeapBytes, Compactions) = (Keys, Keys, Compactions + 1);
+
+        public void TrimInBackground() => FreeNative = 0;
 
         public void CollectInBackground() => HeapBytes = Keys;
     }

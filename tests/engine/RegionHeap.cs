@@ -29,5 +29,10 @@ internal sealed class RegionHeap(TimeProvider time, long occupiedBytes) : IProce
 
     public void Compact() => (CommittedBytes, Compactions) = (HeapBytes, Compactions + 1);
 
+    public void TrimInBackground()
+    {
+        // The model has no native memory.
+    }
+
     public void CollectInBackground() => (LastFullCollection, _collectedAt) = (LastFullCollection + 1, time.GetTimestamp());
 }
