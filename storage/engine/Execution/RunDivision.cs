@@ -80,7 +80,7 @@ internal sealed class RunDivision(
                     return;
                 }
 
-                request = first with { Bound = run.Low, TrimVersion = first.Elements.TrimVersion };
+                request = first with { Bound = run.Low, TrimVersion = first.Elements.TrimVersion, IsReadOnce = true };
             }
 
             page = reader.Elements.Read(request);

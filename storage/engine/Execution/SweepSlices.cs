@@ -34,7 +34,7 @@ internal sealed class SweepSlices(KeyspaceData data, ColdReader reader, ChangeCo
             bool hasRead = false;
             while (TryRun(sweep) is { } missing)
             {
-                reader.ReadAtOnce(missing);
+                reader.ReadAtOnce(missing with { ElementPages = Array.ConvertAll(missing.ElementPages, static page => page with { IsReadOnce = !page.Reverse }) });
                 hasRead = true;
             }
 

@@ -52,6 +52,9 @@ internal sealed record ElementPageRequest(
     /// <summary>The page also ends after so many rows.</summary>
     public int RowsMax { get; init; } = int.MaxValue;
 
+    /// <summary>Whether it belongs to a forward pass that will not read its rows again, and so bypasses the store's cache.</summary>
+    public bool IsReadOnce { get; init; }
+
     /// <summary>Where the page of a walk ends at the latest: the store need not be read further.</summary>
     public byte[]? Limit { get; } = End ?? Elements.ResidentRanges.NextAfter(Tag, Bound, Reverse);
 }

@@ -39,7 +39,7 @@ internal sealed class ElementReader(IStore store, HeapRoom room)
         byte[] low = request.Reverse ? request.Limit ?? [request.Tag] : request.Bound;
         byte[] high = request.Reverse ? request.Bound : request.Limit ?? [(byte)(request.Tag + 1)];
         (List<StoredElement> rows, _rows) = (_rows ?? [], null);
-        using IStoreScan scan = Open(request.Entry, request.Elements.ObjectId, low, high, request.Reverse, out int prefix);
+        using IStoreScan scan = Open(request.Entry, request.Elements.ObjectId, low, high, request.Reverse, out int prefix, request.IsReadOnce);
         long bytes = 0;
         long granted = HeapRoom.AskFrom;
         Dictionary<int, long>? skipped = null;
@@ -142,11 +142,12 @@ internal sealed class ElementReader(IStore store, HeapRoom room)
     public IStoreScan Open(KeyEntry entry, byte[] low, byte[] high, bool reverse, out int prefix) =>
         Open(entry, ObjectOf(entry), low, high, reverse, out prefix);
 
-    private IStoreScan Open(KeyEntry entry, ulong id, byte[] low, byte[] high, bool reverse, out int prefix)
+    private IStoreScan Open(KeyEntry entry, ulong id, byte[] low, byte[] high, bool reverse, out int prefix, bool isOnce = false)
     {
         int space = StoredName.SpaceOf(entry.Name);
         prefix = StorageKeys.PrefixBytes;
-        return store.Scan(StorageKeys.Element(space, id, low), StorageKeys.Element(space, id, high), reverse);
+        (byte[] from, byte[] to) = (StorageKeys.Element(space, id, low), StorageKeys.Element(space, id, high));
+        return isOnce ? store.ScanOnce(from, to) : store.Scan(from, to, reverse);
     }
 
     /// <remarks>Read without the lock. The ID of a paged collection with rows changes only after it was emptied or dropped, and
