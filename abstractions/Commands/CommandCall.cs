@@ -130,6 +130,23 @@ public readonly ref struct CommandCall
         return Reply.Written;
     }
 
+    /// <summary>Ends the reply with a range of a paged value as a bulk string, if that is too long to hold. The bytes of this moment are
+    /// then read and sent part by part, after the handler has returned <see cref="Reply.Written"/>.</summary>
+    /// <param name="key">The key.</param>
+    /// <param name="offset">The first byte.</param>
+    /// <param name="limit">The end, exclusive; at most <see cref="Key.PagedLength"/>.</param>
+    /// <returns>False if the handler has to read and write the bytes itself.</returns>
+    public bool TryStreamValue(Key key, int offset, int limit)
+    {
+        bool isStreamed = offset < limit && !IsNested && Keyspace.TryStreamValue(key, offset, limit);
+        if (isStreamed)
+        {
+            Writer.Raw(System.Text.Encoding.ASCII.GetBytes($"${limit - offset}\r\n"));
+        }
+
+        return isStreamed;
+    }
+
     private bool TryStream(Key key, RecordKind kind, ElementRange range, ElementAnswer answer) =>
         Keyspace.TryStream(key, kind, range, answer, mayFollow: !IsNested);
 

@@ -449,8 +449,8 @@ public abstract class KeyspaceCall
 
     /// <summary>
     /// Takes over answering with elements of a kind, when they are too many to be held: the host sends the answer so far,
-    /// and the elements of this moment follow in parts, read from the store while other calls go on. Everything past its
-    /// deadline is removed first, so that <see cref="Count"/> tells how many there are.
+    /// and the elements of this moment follow in parts, read from the store while other calls go on. Those past their
+    /// deadline are left out, as by <see cref="Count"/>.
     /// </summary>
     /// <param name="key">An existing key.</param>
     /// <param name="kind">The record kind.</param>
@@ -460,6 +460,12 @@ public abstract class KeyspaceCall
     /// <returns>False when the elements are at hand, or may not follow: walk them.</returns>
     public abstract bool TryStream(
         Key key, RecordKind kind, ElementRange range, ElementAnswer answer, bool mayFollow);
+
+    /// <summary>Takes over the content and the end of a bulk string; see <see cref="Commands.CommandCall.TryStreamValue"/>.</summary>
+    /// <param name="key">The key.</param>
+    /// <param name="offset">The first byte.</param>
+    /// <param name="limit">The end, exclusive.</param>
+    public virtual bool TryStreamValue(Key key, int offset, int limit) => false;
 
     /// <summary>
     /// Visits existing keys in the order of their hashes, beginning at a cursor. A key that exists from the first

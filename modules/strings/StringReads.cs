@@ -11,6 +11,11 @@ internal static class StringReads
     internal static Reply Get(in CommandCall call)
     {
         Key key = call.Open(call.Args[1]);
+        if (key.PagedLength(StringRecord.Kind) is > 0 and int length && call.TryStreamValue(key, 0, length))
+        {
+            return Reply.Written;
+        }
+
         return key.TryGet(StringRecord.Kind, default, out ElementValue value)
             ? CountedValue.Answer(call, value)
             : StringRecord.Missing(key, Reply.Nil);
@@ -50,14 +55,19 @@ internal static class StringReads
         }
 
         Span<byte> scratch = stackalloc byte[CountedValue.ScratchBytes];
-        var text = StringView.Of(call.Open(call.Args[1]), scratch, out bool isOther);
+        Key key = call.Open(call.Args[1]);
+        var text = StringView.Of(key, scratch, out bool isOther);
         if (isOther)
         {
             return Reply.WrongType;
         }
 
         (int from, int to) = RangeIn(text.Length, start, end);
-        WriteRange(call.Writer, text, from, to);
+        if (!call.TryStreamValue(key, from, to))
+        {
+            WriteRange(call.Writer, text, from, to);
+        }
+
         return Reply.Written;
     }
 

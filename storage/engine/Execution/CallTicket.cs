@@ -54,7 +54,7 @@ public sealed class CallTicket : IValueTaskSource, IKeyWaiter
     private int _runsAgain;
     private bool _hasMetObstacle;
     private volatile bool _isRevoked;
-    private (ColdReader Reader, ElementStream Stream)? _stream;
+    private (ColdReader Reader, ReplyStream Stream)? _stream;
 
     /// <summary>Position of the session's newest write in the journal, 0 for none.</summary>
     public long JournalPosition { get; set; }
@@ -250,7 +250,7 @@ public sealed class CallTicket : IValueTaskSource, IKeyWaiter
         if (_stream is var (reader, stream))
         {
             _stream = null;
-            reader.Close(stream);
+            reader.Streams.Close(stream);
         }
     }
 
@@ -389,7 +389,7 @@ public sealed class CallTicket : IValueTaskSource, IKeyWaiter
     }
 
     /// <summary>The reply comes in parts.</summary>
-    internal void Follow(ColdReader reader, ElementStream stream) => _stream = (reader, stream);
+    internal void Follow(ColdReader reader, ReplyStream stream) => _stream = (reader, stream);
 
     /// <summary>Parks the call until one of its keys changes. The first wait of a command starts its clock.</summary>
     /// <param name="counts">Counts it as long as it waits.</param>

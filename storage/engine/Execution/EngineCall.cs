@@ -56,7 +56,7 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
     private CallSavepoint _began;
     private CallSavepoint _kept;
     private CallTicket? _ticket;
-    private ElementStream? _stream;
+    private ReplyStream? _stream;
 
     /// <param name="data">The data.</param>
     /// <param name="context">What is applied.</param>
@@ -514,7 +514,7 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
         Notices.TakeBackTo(0);
         if (_stream is not null)
         {
-            _reader.Close(_stream);
+            _reader.Streams.Close(_stream);
             _stream = null;
         }
     }
@@ -898,20 +898,10 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
     public override bool TryStream(
         Key key, RecordKind kind, ElementRange range, ElementAnswer answer, bool mayFollow)
     {
-        if (SeenUnswept(key) is not { Elements: { } elements } entry)
+        // Expired elements make the walk as long as live ones.
+        if (SeenUnswept(key) is not { Elements: { IsPaged: true } elements } entry || !mayFollow || _runsCommands ||
+            range.Count + _elements.CountDue(entry, _moment) <= RunRules.ShortWalk(elements, _data.Runs.Length))
         {
-            return false;
-        }
-
-        if (elements.NextDeadline <= _moment.Passed && (!elements.IsPaged || _elements.CountDue(entry, _moment) <= range.Count))
-        {
-            Expiry.ReapElements(entry, int.MaxValue);
-        }
-
-        if (!mayFollow || _runsCommands || !entry.Elements!.IsPaged || range.Count <= RunRules.ShortWalk(entry.Elements, _data.Runs.Length) ||
-            entry.Elements.NextDeadline <= _now)
-        {
-            // What is past its deadline and kept would be answered too.
             return false;
         }
 
@@ -922,14 +912,27 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
             return false;
         }
 
-        _stream = _reader.OpenStream(entry, kind, first, range, answer, _ticket?.Reserving);
+        _stream = _reader.Streams.OpenElements(entry, kind, first, range, _moment, answer, _ticket?.Reserving);
+        return true;
+    }
+
+    public override bool TryStreamValue(Key key, int offset, int limit)
+    {
+        // A shorter value is worth keeping in memory.
+        if (limit - offset <= _data.Memory.WorkingBytes || _runsCommands || !Needs.IsEmpty ||
+            SeenUnswept(key) is not { Value: { Paged: { } paged, HasCounter: false } } entry)
+        {
+            return false;
+        }
+
+        _stream = _reader.Streams.OpenValue(entry, paged, offset, limit, _ticket?.Reserving);
         return true;
     }
 
     /// <summary>Hands over the rest of the answer, if it is to follow.</summary>
-    public ElementStream? TakeStream()
+    public ReplyStream? TakeStream()
     {
-        ElementStream? stream = _stream;
+        ReplyStream? stream = _stream;
         _stream = null;
         return stream;
     }

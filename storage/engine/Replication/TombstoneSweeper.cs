@@ -68,6 +68,7 @@ internal sealed class TombstoneSweeper(
             try
             {
                 stays = Prune(record);
+                data.ShardOf(record.Entry.Partition).Queue.GiveWay();
             }
             finally
             {

@@ -21,7 +21,6 @@ internal sealed class ColdReader : IDisposable
     private readonly KeyPrefetcher _prefetcher;
     private readonly CallCounts _counts;
     private readonly BlockingCollection<Action> _requests = [];
-    private readonly HashSet<ElementStream> _streams = [];
     private readonly int _threadCount;
     private readonly bool _isInline;
     private Thread[] _threads = [];
@@ -42,6 +41,7 @@ internal sealed class ColdReader : IDisposable
         _elements = new ElementReader(store, data.Room);
         Keys = new KeyReader(data, store, _elements);
         _prefetcher = new KeyPrefetcher(data, store, Keys);
+        Streams = new ReplyStreams(store, _elements, data.Room);
         _logger = logger;
         _threadCount = isInline ? 0 : threads;
     }
@@ -50,6 +50,8 @@ internal sealed class ColdReader : IDisposable
     public KeyReader Keys { get; }
 
     public ElementReader Elements => _elements;
+
+    public ReplyStreams Streams { get; }
 
     /// <summary>Parts of paged collections that were read ahead for replication.</summary>
     public StoredRanges Ranges { get; } = new();
@@ -123,53 +125,16 @@ internal sealed class ColdReader : IDisposable
     public Task ReadAhead(IEnumerable<byte[]> names) =>
         ReadAhead(() => _prefetcher.Load([.. names.Select(Identify)], mayEvict: true), done: null, TaskCreationOptions.None);
 
-    /// <summary>Opens a stream over elements of a paged collection; the lock of its key is held.</summary>
-    /// <param name="entry">The key.</param>
-    /// <param name="kind">The elements' kind.</param>
-    /// <param name="first">The suffix of the first element; null for an end of the collection.</param>
-    /// <param name="range">How many follow it, and in which direction.</param>
-    /// <param name="answer">Writes one element.</param>
-    /// <param name="reserving">Is told how much the stream holds, as that grows.</param>
-    /// <exception cref="StorageException">The store failed.</exception>
-    /// <exception cref="InsufficientMemoryException">There is no room for the changed elements.</exception>
-    public ElementStream OpenStream(
-        KeyEntry entry, RecordKind kind, byte[]? first, ElementRange range, ElementAnswer answer, Action<long>? reserving)
-    {
-        byte[] low = first is null || range.Reverse ? [kind.Tag] : first;
-        byte[] high = first is null || !range.Reverse ? [(byte)(kind.Tag + 1)] : [.. first, 0];
-        (long bytes, long reserved) = (ElementStream.ScanBytes, ElementStream.ScanBytes);
-        reserving?.Invoke(reserved);
-        List<StoredElement> changed = [];
-        foreach (StoredElement element in entry.Elements!.Changed(low, high, range.Reverse, range.Count, entry.IsFlushing))
-        {
-            changed.Add(element);
-            bytes += ElementStream.BytesOf(element);
-            if (bytes - reserved >= HeapRoom.AskFrom)
-            {
-                reserving?.Invoke(reserved = bytes);
-                _data.Room.Take(HeapRoom.AskFrom);
-            }
-        }
-
-        IStoreScan scan = _elements.Open(entry, low, high, range.Reverse, out int prefix);
-        var stream = new ElementStream(kind, scan, prefix, changed, range, answer) { Bytes = bytes };
-        lock (_streams)
-        {
-            _streams.Add(stream);
-        }
-
-        return stream;
-    }
-
     /// <summary>Writes the next part of a stream.</summary>
     /// <returns>False when that was the last.</returns>
-    public Task<bool> ReadPart(ElementStream stream, RespWriter writer)
+    public Task<bool> ReadPart(ReplyStream stream, RespWriter writer)
     {
         var part = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
         Post(() =>
         {
             try
             {
+                _data.Room.PaceThread();
                 part.SetResult(stream.WritePart(writer));
             }
             catch (Exception e) when (IsFailure(e))
@@ -178,17 +143,6 @@ internal sealed class ColdReader : IDisposable
             }
         });
         return part.Task;
-    }
-
-    /// <summary>Closes a stream, read to its end or not.</summary>
-    public void Close(ElementStream stream)
-    {
-        lock (_streams)
-        {
-            _streams.Remove(stream);
-        }
-
-        stream.Dispose();
     }
 
     /// <summary>Brings one key in, unless it is there already.</summary>
@@ -371,10 +325,7 @@ internal sealed class ColdReader : IDisposable
         }
 
         _requests.Dispose();
-        foreach (ElementStream stream in _streams)
-        {
-            stream.Dispose();
-        }
+        Streams.Dispose();
     }
 
     private void Serve()

@@ -1,0 +1,94 @@
+using System.Text;
+using Marekvs.Abstractions;
+using Marekvs.Abstractions.Resp;
+using Marekvs.Modules.Hashes;
+using Marekvs.Modules.Keys;
+using Marekvs.Modules.Strings;
+using Marekvs.Testing;
+
+namespace Marekvs.Storage.Engine.Tests;
+
+/// <summary>Replies that need much of the store are read outside the key's lock, and show the moment of their call.</summary>
+[TestClass]
+public sealed class ReplyStreamTests : IAsyncDisposable
+{
+    private const int Length = 1_500_001;
+
+    private static readonly string Large = new Random(1).GetString("abcdefghijklmnopqrstuvwxyz", Length);
+
+    private readonly KeyspaceRunner _runner = new(
+        new RunnerSettings(MemoryMax: 8 << 20, SegmentBytes: 4 << 20, ResidentElementsMax: 256), new SortedStore(),
+        new StringsModule(), new KeysModule(), new HashesModule());
+
+    public ValueTask DisposeAsync() => _runner.DisposeAsync();
+
+    [TestMethod]
+    [DataRow("GET k", 0, Length + 100_003, "DEL k")]
+    [DataRow("GET k", 0, Length + 100_003, "SETRANGE k 700000 later")]
+    [DataRow("GETRANGE k 16383 -2", 16_383, Length + 100_002, "SETRANGE k 900000 later")]
+    [DataRow("GETRANGE k 16384 1310719", 16_384, 1_310_720, "RENAME k other")]
+    public async Task LargeString_WithUnsavedPagesAndAGap_IsNotLoaded(string read, int from, int to, string meanwhile)
+    {
+        _runner.Run($"SET k {Large}");
+        await _runner.Keyspace.ReloadAsync();
+        _runner.Run("SETRANGE k 700000 PATCH");
+        _runner.Run($"SETRANGE k {Length + 100_000} END");
+        string expected = Large[..700_000] + "PATCH" + Large[700_005..] + new string('\0', 100_000) + "END";
+
+        SteppedCall call = await StartAsync(read);
+        Assert.IsLessThan(Length / 8, _runner.Keyspace.Data.EntryBytes + call.Ticket.StreamBytes);
+        _runner.Run(meanwhile);
+        await _runner.Keyspace.CheckpointAsync();
+        Assert.AreEqual(Resp.Bulk(expected[from..to]), await FinishAsync(call));
+    }
+
+    [TestMethod]
+    public async Task LargeString_InATransaction_IsWrittenInItsPlace()
+    {
+        _runner.Run($"SET k {Large}");
+        await _runner.Keyspace.ReloadAsync();
+        Assert.AreEqual($"*2\r\n{Resp.Bulk(Large)}:1\r\n", _runner.Connection.RunTransaction([["GET", "k"], ["DEL", "k"]]));
+    }
+
+    [TestMethod]
+    [DataRow(1)]
+    [DataRow(5000)]
+    public async Task Hash_WithManyExpiredFields_SkipsThemOutsideTheLock(int staying)
+    {
+        static string fields(string prefix, int count) => string.Join(' ', Enumerable.Range(0, count).Select(i => $"{prefix}{i} {prefix}"));
+        _runner.Run($"HSETEX h PX 1000 FIELDS 4000 {fields("stored", 4000)}");
+        await _runner.ReopenAsync();
+        _runner.Run($"HSETEX h PX 1000 FIELDS 50 {fields("unsaved", 50)}");
+        _runner.Run($"HSET h {fields("stays", staying)}");
+        _runner.Advance(2000);
+
+        var store = (SortedStore)_runner.Store;
+        long before = store.RowsRead;
+        SteppedCall call = await StartAsync("HVALS h");
+        Assert.IsLessThan(1000, store.RowsRead - before);
+        Assert.AreEqual(Resp.Bulks([.. Enumerable.Repeat("stays", staying)]), await FinishAsync(call));
+    }
+
+    /// <summary>Collects all parts in one writer, as for a forwarded command.</summary>
+    private static async Task<string> FinishAsync(SteppedCall call)
+    {
+        var rest = new RespWriter();
+        for (int before = 0; await call.Ticket.WritePartAsync(rest); before = rest.Length)
+        {
+            Assert.IsInRange(1, 2 * Limits.ReplyPartBytes, rest.Length - before);
+        }
+
+        return call.Reply + Encoding.Latin1.GetString(rest.Written);
+    }
+
+    private async Task<SteppedCall> StartAsync(string line)
+    {
+        var call = new SteppedCall(_runner, line);
+        while (!call.TryRun() && !call.Ticket.IsStreaming)
+        {
+            await call.WhenReady();
+        }
+
+        return call;
+    }
+}
