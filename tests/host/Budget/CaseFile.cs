@@ -35,6 +35,13 @@ internal static class CaseFile
 
     internal sealed record Case(string Command, string Reply)
     {
+        private const string Until = "until ";
+
+        /// <summary>Whether it is repeated until it has its reply.</summary>
+        public bool Polls => Command.StartsWith(Until, StringComparison.Ordinal);
+
+        public string Line => Polls ? Command[Until.Length..] : Command;
+
         /// <summary>A wildcard never stands for an error.</summary>
         public bool Accepts(string reply, Dataset data) =>
             reply.StartsWith('!') == Reply.StartsWith('!') && FileSystemName.MatchesSimpleExpression(data.Evaluate(Reply), reply, ignoreCase: false);

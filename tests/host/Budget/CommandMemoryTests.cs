@@ -114,18 +114,17 @@ public sealed class CommandMemoryTests
         long bound = 0;
         foreach (CaseFile.Case one in section.Cases)
         {
-            string line = one.Command.Replace("{port}", $"{((IPEndPoint)target.LocalEndpoint).Port}", StringComparison.Ordinal);
-            string[] command = data.Arguments(line.Replace("until ", "", StringComparison.Ordinal));
+            string line = one.Line.Replace("{port}", $"{((IPEndPoint)target.LocalEndpoint).Port}", StringComparison.Ordinal);
+            string[] command = data.Arguments(line);
             byte[] request = BudgetNode.Encode(command);
-            bool polls = line.StartsWith("until ", StringComparison.Ordinal);
-            if (!polls)
+            if (!one.Polls)
             {
                 await node.UnloadAsync();
                 memory.Start(bound = node.IsWrite(command) ? WriteBound : ReadBound);
             }
 
             string reply = "";
-            await Eventually.HoldsAsync(line, () => one.Accepts(reply = node.Run(request), data) || !polls);
+            await Eventually.HoldsAsync(line, () => one.Accepts(reply = node.Run(request), data) || !one.Polls);
             long peak = memory.ReadPeak();
             bool exceeds = peak > bound + (BytesPerByteTransferred * (request.Length + node.Replies.Bytes));
             if (!one.Accepts(reply, data))
