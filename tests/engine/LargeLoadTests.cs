@@ -25,7 +25,7 @@ public sealed class LargeLoadTests : IAsyncDisposable
     public ValueTask DisposeAsync() => _runner.DisposeAsync();
 
     [TestMethod]
-    [DataRow("SET #", "GET #")]
+    [DataRow("SET #", "MGET #")]
     [DataRow("SET #", "GETEX # EX 100")]
     [DataRow("SET #", "STEPS GET #")]
     [DataRow("HSET # f", "HGET # f")]
@@ -130,10 +130,10 @@ public sealed class LargeLoadTests : IAsyncDisposable
         return call;
     }
 
-    /// <summary>The first run misses the key, and the second its value.</summary>
+    /// <summary>The first run misses the key, and the second its value. GET would stream that instead of loading it.</summary>
     private SteppedCall MissValue(int key)
     {
-        SteppedCall call = Miss($"GET k{key}");
+        SteppedCall call = Miss($"MGET k{key}");
         Assert.IsFalse(TryStep(call));
         return call;
     }
