@@ -58,7 +58,7 @@ public sealed class SimulationTests
 
     [TestMethod]
     public void Cluster_ManySeeds_BecomesTheSameAndLosesNothing() => RunMany(
-        Seeds.Parse(Environment.GetEnvironmentVariable(SeedsVariable) ?? SeedsAtLeast));
+        Seeds.Parse(Environment.GetEnvironmentVariable(SeedsVariable) ?? SeedsAtLeast), Environment.GetEnvironmentVariable(KindVariable) ?? Full);
 
     [TestMethod]
     public void Cluster_AtThePaceOfRealNodes_IsTheSameWithinTwoSeconds() =>
@@ -93,7 +93,7 @@ public sealed class SimulationTests
         RunMany(Seeds.Parse(Environment.GetEnvironmentVariable(SeedsVariable) ?? $"{StreamSeeds}"), "renames");
 
     [TestMethod]
-    public void RangeTombstones_ManySeeds_ConvergeAndLoseNothing() => RunMany((1, FamilySeeds), "trims");
+    public void RangeTombstones_ManySeeds_ConvergeAndLoseNothing() => RunMany((1, StreamSeeds), "trims");
 
     [TestMethod]
     public void SlicedTrims_ManySeeds_ConvergeAndLoseNothing() => RunMany((1, FamilySeeds), "sliced-trims");
