@@ -5,7 +5,7 @@ using Marekvs.Storage.Engine.Resident;
 
 namespace Marekvs.Storage.Engine.Tests;
 
-/// <summary>Records of all forms in the leaves of a tree: packed, aside and folded.</summary>
+/// <summary>Records of all forms in the leaves of a tree: packed, encoded, aside and folded.</summary>
 [TestClass]
 public sealed class ElementLeafTests
 {
@@ -102,6 +102,18 @@ public sealed class ElementLeafTests
         Assert.IsLessThan(45 * _tree.Count, _tree.Bytes);
     }
 
+    [TestMethod]
+    public void IncrementedValues_TakeLittleMoreThanTheirRows()
+    {
+        for (int i = 0; i < Long; i++)
+        {
+            Put(i, Incremented(Value("8 bytes."), origins: 1));
+        }
+
+        Check();
+        Assert.IsLessThan(110 * _tree.Count, _tree.Bytes);
+    }
+
     private static byte[] Suffix(int name)
     {
         byte[] suffix = [(byte)'q', 0, 0, 0, 0];
@@ -109,8 +121,21 @@ public sealed class ElementLeafTests
         return suffix;
     }
 
-    private static (string, Dot, long, long, Stamp) Facts(in RecordState state) =>
-        (Convert.ToHexString(state.Visible), state.Dot, state.Deadline, state.Total, state.Generation);
+    private static (string, Dot, long, CounterSum, Stamp, bool, bool) Facts(in RecordState state) =>
+        (Convert.ToHexString(state.Visible), state.Dot, state.Deadline, state.CounterWorth, state.Generation, state.IsVisible, state.IsTombstone);
+
+    /// <summary>Adds an increment of each of some origins to a record.</summary>
+    private RecordState Incremented(in RecordState state, int origins, bool isReset = false)
+    {
+        Cell cell = state.ToCell();
+        for (uint origin = 1; origin <= origins; origin++)
+        {
+            var slot = CounterSlot.Add(current: null, new Dot(new Stamp(++_stamp), new Origin(origin)), new CounterSum((Int128)_stamp));
+            cell.AddSlot(isReset ? slot.Reset() : slot, slot.Updated);
+        }
+
+        return RecordState.From(cell);
+    }
 
     private RecordState Value(string text, uint origin = 1) => new()
     {
@@ -124,12 +149,14 @@ public sealed class ElementLeafTests
     {
         _stamp += (ulong)random.NextInt64(1L << random.Next(40));
         RecordState value = Value(new string((char)random.Next('a', 'z'), random.Next(1 << random.Next(11))), (uint)random.Next(1, 3));
-        return random.Next(8) switch
+        return random.Next(11) switch
         {
             0 => RecordState.Counter(value.Dot, new Stamp(1UL << 60), random.NextInt64()),
             1 => RecordState.Derived,
             2 => value with { Deadline = 5 },
             3 => default,
+            4 or 5 => Incremented(value, random.Next(1, 6), isReset: random.Next(4) == 0),
+            6 => Incremented(default, random.Next(1, 6), isReset: random.Next(2) == 0),
             _ => value,
         };
     }

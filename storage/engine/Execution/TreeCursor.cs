@@ -26,11 +26,6 @@ internal sealed class TreeCursor(ICursorContext call) : RecordCursor(call, kind:
     {
         get
         {
-            if (!_current.IsPacked && _current.Leaf!.Restamp is null)
-            {
-                return ref _current.Unpacked;
-            }
-
             _unpacked = _current.State;
             return ref _unpacked;
         }

@@ -6,6 +6,7 @@ namespace Marekvs.Storage.Engine.Resident;
 /// Neighbouring elements, with the leaves before and after. They lie in one block as <see cref="PackedElements"/> has
 /// them, but in the order in which they came; the leaf knows the place of each. What is too large or too rich for a block
 /// lies aside, as objects. An empty record is a suffix in the block and a bit, so removing a stored element allocates nothing.
+/// Rich counters are <see cref="EncodedElements"/>.
 /// </summary>
 /// <remarks>A block is only added to, and when it is full what is still in use moves into a new one. So whoever reads an
 /// old value is not disturbed, and the garbage collector sees two objects for some dozen elements.</remarks>
@@ -26,7 +27,6 @@ internal sealed class ElementLeaf : ElementNode
     /// <summary>An emptied element keeps its place in the block if that wastes at most this many bytes.</summary>
     private const int DeadContentMax = 64;
 
-    private static readonly RecordState NoRecord;
     private static readonly RecordState SuffixOnly = RecordState.Derived;
 
     private readonly LeafRow _row;
@@ -44,8 +44,9 @@ internal sealed class ElementLeaf : ElementNode
     private Aside[] _aside = [];
     private ulong _asideInUse;
 
-    // Bit i: element i is an empty record, and only its suffix in the block counts.
-    private ulong _empty;
+    // Bit i is for element i, if that lies in the block. One that is invisible and not encoded is an empty record: only its suffix counts.
+    private ulong _invisible;
+    private ulong _encoded;
     private bool _isDirty;
     private bool _grewAtEnd;
 
@@ -71,7 +72,7 @@ internal sealed class ElementLeaf : ElementNode
     public byte[] Block => _block ?? Unfold();
 
     /// <summary>What the elements would take as one packed block; null when some cannot be packed.</summary>
-    public int? PackedBytes => (_asideInUse | _empty) == 0 ? PackedElements.First + _used : null;
+    public int? PackedBytes => (_asideInUse | _invisible | _encoded) == 0 ? PackedElements.First + _used : null;
 
     /// <summary>The first suffix, for which nothing is unfolded.</summary>
     public ReadOnlySpan<byte> FirstSuffix =>
@@ -83,18 +84,19 @@ internal sealed class ElementLeaf : ElementNode
     /// <summary>The suffix as an array that may be kept.</summary>
     public byte[] KeepSuffix(int at) => IsInBlock(at) ? SuffixAt(at).ToArray() : AsideAt(at).Suffix;
 
-    /// <summary>Whether an element's record lies in the block.</summary>
-    public bool IsPacked(int at) => IsInBlock(at) && (_empty & (1UL << at)) == 0;
+    /// <summary>Whether an element's record lies in the block, in a form of <see cref="PackedElements"/>.</summary>
+    public bool IsPacked(int at) => IsInBlock(at) && !HasBit(_invisible | _encoded, at);
 
     /// <summary>Where it begins there.</summary>
     public int PlaceOf(int at) => _places[at];
 
     /// <summary>A record that does not.</summary>
-    public ref readonly RecordState UnpackedAt(int at) => ref IsInBlock(at) ? ref NoRecord : ref AsideAt(at).State;
+    public RecordState UnpackedAt(int at) =>
+        !IsInBlock(at) ? AsideAt(at).State : HasBit(_encoded, at) ? EncodedElements.StateAt(Block, _places[at]) : default;
 
     public ref ElementMarks MarksAt(int at) => ref _marks[at];
 
-    public bool IsVisible(int at) => IsPacked(at) || UnpackedAt(at).IsVisible;
+    public bool IsVisible(int at) => IsInBlock(at) ? !HasBit(_invisible, at) : AsideAt(at).State.IsVisible;
 
     /// <summary>Visible elements before one.</summary>
     public int Rank(int at)
@@ -140,8 +142,8 @@ internal sealed class ElementLeaf : ElementNode
         _grewAtEnd = at == Count;
         InsertInto(_places, at, place);
         InsertInto(_marks, at, marks);
-        _empty = (_empty & BitsBelow(at)) | ((_empty & ~BitsBelow(at)) << 1);
-        NoteEmpty(at, state);
+        (_invisible, _encoded) = (InsertBit(_invisible, at), InsertBit(_encoded, at));
+        NoteForm(at, state);
         InsertHead(at, suffix);
         Mark(at, marks);
         Reweigh(state.IsVisible ? 1 : 0);
@@ -151,7 +153,7 @@ internal sealed class ElementLeaf : ElementNode
     public void Replace(int at, ReadOnlySpan<byte> suffix, in RecordState state, ElementMarks marks)
     {
         int change = (state.IsVisible ? 1 : 0) - (IsVisible(at) ? 1 : 0);
-        if (!IsInBlock(at) && !PackedElements.CanHold(suffix, PackedFormOf(state)))
+        if (!IsInBlock(at) && !PackedElements.CanHold(suffix, PackedFormOf(state)) && !Encodes(suffix, state))
         {
             _row.Bytes += state.Cost - AsideAt(at).State.Cost;
             AsideAt(at).State = state;
@@ -164,7 +166,7 @@ internal sealed class ElementLeaf : ElementNode
             Shrink();
         }
 
-        NoteEmpty(at, state);
+        NoteForm(at, state);
         Mark(at, marks);
         Reweigh(change);
     }
@@ -175,7 +177,7 @@ internal sealed class ElementLeaf : ElementNode
         Free(at);
         RemoveFrom<ushort>(_places, at);
         RemoveFrom<ElementMarks>(_marks, at);
-        _empty = (_empty & BitsBelow(at)) | ((_empty >> 1) & ~BitsBelow(at));
+        (_invisible, _encoded) = (RemoveBit(_invisible, at), RemoveBit(_encoded, at));
         RemoveHead(at);
         Shrink();
     }
@@ -283,13 +285,28 @@ internal sealed class ElementLeaf : ElementNode
 
     private static ulong BitsBelow(int at) => (1UL << at) - 1;
 
+    private static bool HasBit(ulong bits, int at) => (bits & (1UL << at)) != 0;
+
+    private static ulong WithBit(ulong bits, int at, bool isSet) => isSet ? bits | (1UL << at) : bits & ~(1UL << at);
+
+    private static ulong InsertBit(ulong bits, int at) => (bits & BitsBelow(at)) | ((bits & ~BitsBelow(at)) << 1);
+
+    private static ulong RemoveBit(ulong bits, int at) => (bits & BitsBelow(at)) | ((bits >> 1) & ~BitsBelow(at));
+
     private static ref readonly RecordState PackedFormOf(in RecordState state) => ref state.IsEmpty ? ref SuffixOnly : ref state;
+
+    /// <summary>A collection of one leaf is often read whole, which decoding would make twice as slow.</summary>
+    private bool Encodes(ReadOnlySpan<byte> suffix, in RecordState state) => (Previous ?? Next) is not null && EncodedElements.CanHold(suffix, state);
 
     private bool IsInBlock(int at) => _places[at] < FirstAside;
 
     private ref Aside AsideAt(int at) => ref _aside[_places[at] - FirstAside];
 
-    private void NoteEmpty(int at, in RecordState state) => _empty = state.IsEmpty ? _empty | (1UL << at) : _empty & ~(1UL << at);
+    private void NoteForm(int at, in RecordState state)
+    {
+        _invisible = WithBit(_invisible, at, IsInBlock(at) && !state.IsVisible);
+        _encoded = WithBit(_encoded, at, IsInBlock(at) && state.Cell is not null);
+    }
 
     private byte[] Unfold()
     {
@@ -321,23 +338,46 @@ internal sealed class ElementLeaf : ElementNode
         ref readonly RecordState packed = ref PackedFormOf(state);
         if (!PackedElements.CanHold(suffix, packed))
         {
-            return PutAside(new Aside { Suffix = suffix.ToArray(), State = state });
+            return Encodes(suffix, state) ? PutEncoded(suffix, state) : PutAside(new Aside { Suffix = suffix.ToArray(), State = state });
         }
 
         int size = PackedElements.SizeOf(block, suffix, packed);
         if (size > block.Length - _end)
         {
-            // One that only grows needs room until it is full; where elements come and go, more spares moves.
-            int missing = _end == PackedElements.First + _used ? _used * (Fanout - Count) / (Count + 1) : int.MaxValue;
-            Renew(size + Math.Min(missing, Math.Max(_used / 2, 2 * size)));
+            Grow(size);
             size = PackedElements.SizeOf(_block, suffix, packed);
         }
 
-        int place = _end;
-        PackedElements.Put(_block, place, suffix, packed, ElementMarks.None);
-        _end += size;
-        _used += size;
-        return (ushort)place;
+        PackedElements.Put(_block, _end, suffix, packed, ElementMarks.None);
+        return Take(size);
+    }
+
+    private ushort PutEncoded(ReadOnlySpan<byte> suffix, in RecordState state)
+    {
+        ReadOnlySpan<byte> content = EncodedElements.Encode(state);
+        int size = PackedElements.SizeOf(suffix, content.Length);
+        if (size > _block!.Length - _end)
+        {
+            Grow(size);
+        }
+
+        PackedElements.PutContent(_block, _end, suffix, content);
+        EncodedElements.Remember(_block, _end, state);
+        return Take(size);
+    }
+
+    /// <summary>One that only grows needs room until it is full; where elements come and go, more spares moves.</summary>
+    private void Grow(int size)
+    {
+        int missing = _end == PackedElements.First + _used ? _used * (Fanout - Count) / (Count + 1) : int.MaxValue;
+        Renew(size + Math.Min(missing, Math.Max(_used / 2, 2 * size)));
+    }
+
+    /// <returns>The place of what was just written at the end of the block.</returns>
+    private ushort Take(int size)
+    {
+        (_end, _used) = (_end + size, _used + size);
+        return (ushort)(_end - size);
     }
 
     private ushort PutAside(in Aside element)
@@ -383,7 +423,8 @@ internal sealed class ElementLeaf : ElementNode
         }
 
         (right._used, right.Count) = (used - _used, Count - from);
-        (right._empty, _empty) = (_empty >> from, _empty & BitsBelow(from));
+        (right._invisible, _invisible) = (_invisible >> from, _invisible & BitsBelow(from));
+        (right._encoded, _encoded) = (_encoded >> from, _encoded & BitsBelow(from));
         Weight -= right.Weight;
         Count = from;
     }

@@ -42,15 +42,15 @@ internal sealed partial class ElementTree
         public byte Tag => _holder is BundleReader bundle ? bundle.TagAt(_at) : SuffixBytes[0];
 
         /// <summary>The record of an element that is not packed, without the collection's <see cref="Restamp"/>.</summary>
-        public ref readonly RecordState Unpacked => ref Leaf!.UnpackedAt(_at);
+        public RecordState Unpacked => Leaf!.UnpackedAt(_at);
 
         /// <summary>The element's record.</summary>
         public RecordState State => IsPacked ? PackedElements.WithCopy(ReadHead(out ReadOnlySpan<byte> payload), payload) : Restamped(Unpacked);
 
-        public bool IsVisible => IsPacked || Unpacked.IsVisible;
+        public bool IsVisible => _holder is not ElementLeaf leaf || leaf.IsVisible(_at);
 
         /// <summary>Whether it only says that there is no such element.</summary>
-        public bool IsEmpty => !IsPacked && Unpacked.IsEmpty;
+        public bool IsEmpty => !IsVisible && Unpacked.IsEmpty;
 
         /// <summary>See <see cref="RecordState.IsHiding"/>.</summary>
         public bool IsHiding => !IsPacked && Unpacked.IsHiding;

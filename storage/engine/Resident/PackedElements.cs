@@ -283,10 +283,20 @@ internal static class PackedElements
     }
 
     /// <summary>What an element would take in a block.</summary>
-    public static int SizeOf(ReadOnlySpan<byte> block, ReadOnlySpan<byte> suffix, in RecordState state)
+    public static int SizeOf(ReadOnlySpan<byte> block, ReadOnlySpan<byte> suffix, in RecordState state) =>
+        SizeOf(suffix, SizeOfContent(BaseFor(block, state), state));
+
+    public static int SizeOf(ReadOnlySpan<byte> suffix, int contentLength) =>
+        1 + SizeOfVarint((ulong)suffix.Length) + SizeOfVarint((ulong)contentLength) + suffix.Length + contentLength;
+
+    /// <summary>Writes an element whose content only its leaf can read; see <see cref="EncodedElements"/>.</summary>
+    public static void PutContent(Span<byte> block, int at, ReadOnlySpan<byte> suffix, ReadOnlySpan<byte> content)
     {
-        int content = SizeOfContent(BaseFor(block, state), state);
-        return 1 + SizeOfVarint((ulong)suffix.Length) + SizeOfVarint((ulong)content) + suffix.Length + content;
+        block[at++] = (byte)Form.Derived;
+        WriteVarint(block, ref at, (ulong)suffix.Length);
+        WriteVarint(block, ref at, (ulong)content.Length);
+        suffix.CopyTo(block[at..]);
+        content.CopyTo(block[(at + suffix.Length)..]);
     }
 
     /// <summary>Writes an element to where a block has room for it.</summary>
