@@ -98,7 +98,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         {
             Scratch = new ScratchFiles(options.JournalDirectory),
             Databases = new Databases(options.Databases),
-            RangeSweeps = new RangeSweeps { Threshold = options.RangeTombstoneElements },
+            RangeSweeps = new RangeSweeps { Threshold = options.RangeTombstoneElements, QuietMilliseconds = options.CounterTrimQuietMilliseconds },
             Room = options.Room,
             LargeKeys = new LargeKeyLimits(options.LargeKeyRecords, options.SentWholeBytes) { SplitsEveryEntry = options.SplitsEveryEntry },
             Kinds = new KindsInUse(types, options.RecordKindsFile, isNew: state is null, logger),
@@ -159,12 +159,12 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         _data.Resets.ObsoleteThrough = _context.ResetsObsoleteThrough;
         _journalReader = new JournalReader(_context, journal, _remembered.Starts, _waits.Backlog, hasPeers, prefetches: !options.RunsInline);
         var overtaken = new OvertakenStreams(_context.Applied);
-        var renames = new RenameGate(_data, _context);
+        var gate = new DigestGate(_data, _context);
         var appliers = new Pool<EntryApplier>(() => new EntryApplier(
-            _data, _context, locks, journal, _reader, _tombstones, _changes, watches, _waits.Memory, applyLock, renames, logger));
+            _data, _context, locks, journal, _reader, _tombstones, _changes, watches, _waits.Memory, applyLock, gate, logger));
         void checkpoint() => _rounds!.RunAsync(flush: false, CancellationToken.None).GetAwaiter().GetResult();
         var deletes = new DeleteSweep(_data, _context, locks, _reader, _tombstones, _changes, _waits.Memory, applyLock, checkpoint);
-        _streams = new StreamTarget(_context, journal, renames, new BatchServices(
+        _streams = new StreamTarget(_context, journal, gate, new BatchServices(
             _context, applyLock, cursors, overtaken, appliers, deletes, EntriesPerStep: options.RunsInline ? 1 : KeysAhead.Together)
         {
             Memory = options is { BackgroundWork: true, RunsInline: false } ? _waits.Memory : null,

@@ -56,7 +56,7 @@ internal sealed class RangeSweeper(KeyspaceData data, SweepSlices slices, Keyspa
         {
             for (JournalEntry.RecordEnumerator record = JournalEntry.Records(entry); !sweep.Tombstone.IsSwept && record.MoveNext();)
             {
-                if (sweep.Tombstone.WithCounters && record.Name.SequenceEqual(sweep.Name))
+                if (sweep.Tombstone.WithCounters && (record.Partition == JournalEntry.EveryPartition || record.Name.SequenceEqual(sweep.Name)))
                 {
                     FinishAll();
                 }

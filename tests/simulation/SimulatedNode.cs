@@ -141,6 +141,7 @@ internal sealed class SimulatedNode : IDisposable
             SentWholeBytes = _options.SentWholeBytes,
             SplitsEveryEntry = _options.SplitsEveryEntry,
             RangeTombstoneElements = _options.RangeTombstoneElements,
+            CounterTrimQuietMilliseconds = int.MinValue,
             PacksEagerly = Number % 2 == 0,
             Cluster = cluster,
             Modules = Modules,

@@ -20,6 +20,9 @@ internal sealed record PendingClear(ushort Partition, byte[] Name, ClearVector V
 
     public bool IsUnswept => Range is { IsSwept: false };
 
+    /// <summary>Whether it is right for any copy of its key, so that it may be sent without the <c>DigestGate</c>.</summary>
+    public bool IsJoin => Range is not { WithCounters: true };
+
     public static PendingClear OfRange(ushort partition, byte[] name, RangeTombstone range, Stamp stamp) =>
         new(partition, name, new ClearVector(range.Vector), stamp) { Range = range };
 

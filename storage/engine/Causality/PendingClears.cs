@@ -152,11 +152,11 @@ internal sealed class PendingClears
         }
     }
 
-    /// <summary>The deletes of one key that are unswept, or reach beyond the applied vector.</summary>
+    /// <summary>The deletes of one key that are unswept, or reach beyond the applied vector, and can be sent.</summary>
     public List<PendingClear> Awaited(ushort partition, byte[] name, Func<ushort, Dot, bool> isApplied) =>
-        [.. OfKey(partition, name).Where(clear => clear.IsUnswept || IsAwaited(clear, partition, isApplied))];
+        [.. OfKey(partition, name).Where(clear => clear.IsJoin && (clear.IsUnswept || IsAwaited(clear, partition, isApplied)))];
 
-    /// <summary>The range tombstones among those. They are all in memory.</summary>
+    /// <summary>The range tombstones of one key that are unswept, or reach beyond the applied vector. They are all in memory.</summary>
     public List<PendingClear> AwaitedRanges(ushort partition, byte[] name, Func<ushort, Dot, bool> isApplied)
     {
         lock (_lock)

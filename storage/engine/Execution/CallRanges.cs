@@ -25,7 +25,8 @@ internal sealed class CallRanges(EngineCall call, KeyspaceData data, CausalConte
 
         Collection elements = entry.Elements!;
         bool isAll = count == data.Types.TypeOf(order.Tag)!.Kinds.Sum(kind => CountOf(entry, kind));
-        if (TombstoneThresholdOf(entry, order) is null && (!isAll || elements.HasCounters))
+        bool isGated = elements.HasCounters && !call.IsAlone;
+        if ((isAll && isGated) || (TombstoneThresholdOf(entry, order) is null && (!isAll || elements.HasCounters)))
         {
             call.Reservations.WantsSlices = true;
             return;
@@ -44,7 +45,9 @@ internal sealed class CallRanges(EngineCall call, KeyspaceData data, CausalConte
             WithCounters = elements.HasCounters,
         };
         var sweep = new RangeSweep(entry.Partition, entry.Name, tombstone, order.Indexed ?? order);
-        if (!HiddenRanges.TryAdd(elements, sweep))
+
+        // Replicas are at different points of an earlier sweep, so their digests cannot be compared.
+        if ((isGated && elements.Hidden is not null) || !HiddenRanges.TryAdd(elements, sweep))
         {
             AwaitSweep(entry);
             return;
@@ -155,11 +158,17 @@ internal sealed class CallRanges(EngineCall call, KeyspaceData data, CausalConte
         long threshold = Math.Min(data.RangeSweeps.Threshold, 2 + (bytesMax / (elements.AverageBytes + LargeKeyLimits.RecordCost)));
         bool isPossible = elements.CountOf(order.Tag) >= threshold && call.Ticket is { AvoidsRangeTombstones: false } &&
             !call.Effects.Renames.Exists(rename => rename.HasMoved(elements)) &&
-            data.Kinds.RefusalOf(RangeTombstone.Tag) is null && entry.Doubt is null && (!elements.HasCounters || call.IsAlone) &&
+            data.Kinds.RefusalOf(RangeTombstone.Tag) is null && entry.Doubt is null && (!elements.HasCounters || MayRemoveCounters(elements)) &&
             (data.Types.TypeOf(order.Tag)!.ElementsExpired is null || elements.CountOf(StorageKeys.ElementDeadlineTag) == 0) &&
             context.Presence.IsHeld(entry.Partition) && deltas.IsTidy(entry);
         return isPossible ? threshold : null;
     }
+
+    /// <summary>A node's own counters need no reset, because nobody else continues their totals. A replica may refuse such a tombstone,
+    /// so it must be alone in its entry.</summary>
+    private bool MayRemoveCounters(Collection elements) => call.IsAlone ||
+        (call is { Slicing: Slicing.Ranges, RunsCommands: false, Effects.Records: 0 } && data.Kinds.RefusalOf(KindsInUse.CounterTrimTag) is null &&
+            elements.CounterOrigins.AreAtMost(context.Origin) && call.Now - elements.PeerWrittenAt.UnixMilliseconds >= data.RangeSweeps.QuietMilliseconds);
 
     private SkippingCursor Skipping(KeyEntry entry, RecordKind kind, HiddenRanges hidden, RecordCursor walk, bool reverse) =>
         new(call, kind, hidden, walk, range => verbs.ScanFrom(entry, kind, reverse ? range.From : range.To, reverse));

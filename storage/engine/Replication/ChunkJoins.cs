@@ -171,7 +171,7 @@ internal sealed class ChunkJoins(
 
         for (_taken = 0; _rest is null && chunks.TryTake(out KeyChunk chunk); _taken++)
         {
-            if (LacksParts(partition, chunk))
+            if (LacksParts(partition, chunk) || data.RangeSweeps.FindWithCounters(chunk.Name) is not null)
             {
                 return ApplyOutcome.OutOfPlace;
             }

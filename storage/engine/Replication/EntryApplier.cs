@@ -17,7 +17,7 @@ namespace Marekvs.Storage.Engine.Replication;
 /// </summary>
 internal sealed class EntryApplier(
     KeyspaceData data, CausalContext context, ShardLocks locks, JournalLog journal, ColdReader reader, Tombstones tombstones,
-    ChangeCommit changes, PartitionWatches watches, MemoryWaits waits, ApplyLock applyLock, RenameGate renames, ILogger logger)
+    ChangeCommit changes, PartitionWatches watches, MemoryWaits waits, ApplyLock applyLock, DigestGate gate, ILogger logger)
 {
     /// <summary>A low estimate of the memory that joining a record takes beyond its bytes.</summary>
     private const int JoinedRecordBytes = 16;
@@ -25,6 +25,7 @@ internal sealed class EntryApplier(
     private readonly RecordJoins _joins = new(data, context, reader, tombstones, changes);
     private readonly RecordWriter _scratch = new();
     private readonly List<RenameRecord> _renames = [];
+    private readonly List<PendingClear> _counterTrims = [];
     private Stamp _deferred;
 
     /// <summary>The data that the last entry lacked.</summary>
@@ -108,10 +109,10 @@ internal sealed class EntryApplier(
 
         if (Preload.IsOverBudget || (!AppliesParts && EntryBudget.IsExceededBy(data, entry)))
         {
-            // A rename is checked against the keys as they are before its entry, which therefore cannot be split.
+            // The gate checks the keys as they are before the entry, which therefore cannot be split.
             Preload.Release();
-            IsOverBudget = _renames.Count == 0;
-            return IsOverBudget ? null : OutcomeOf(renames.Refuse(entry, BatchStart));
+            IsOverBudget = _renames.Count + _counterTrims.Count == 0;
+            return IsOverBudget ? null : OutcomeOf(gate.Refuse(entry, BatchStart));
         }
 
         ApplyOutcome? outcome = HasMemoryFor(entry) ? TryApply(entry, mask, mayWait) : ApplyOutcome.NoRoom;
@@ -124,7 +125,7 @@ internal sealed class EntryApplier(
         return outcome;
     }
 
-    private static ApplyOutcome OutcomeOf(RenameVerdict verdict) => verdict == RenameVerdict.Skip ? ApplyOutcome.Applied : ApplyOutcome.OutOfPlace;
+    private static ApplyOutcome OutcomeOf(GateVerdict verdict) => verdict == GateVerdict.Skip ? ApplyOutcome.Applied : ApplyOutcome.OutOfPlace;
 
     private ApplyOutcome? TryApply(in ReplicatedEntry entry, ulong mask, bool mayWait)
     {
@@ -148,7 +149,13 @@ internal sealed class EntryApplier(
             return ApplyOutcome.NoRoom;
         }
 
-        if (_renames.Count > 0 && renames.Decide(_renames, entry, BatchStart) is not RenameVerdict.Apply and var verdict)
+        if (_joins.AwaitsSweep(entry))
+        {
+            Preload.Release();
+            return ApplyOutcome.NoRoom;
+        }
+
+        if (Decide(entry) is not GateVerdict.Apply and var verdict)
         {
             Preload.Release();
             return OutcomeOf(verdict);
@@ -188,6 +195,12 @@ internal sealed class EntryApplier(
         return ApplyOutcome.Applied;
     }
 
+    private GateVerdict Decide(in ReplicatedEntry entry)
+    {
+        GateVerdict verdict = _counterTrims.Count == 0 ? GateVerdict.Apply : gate.Decide(_counterTrims, entry, BatchStart);
+        return verdict != GateVerdict.Apply || _renames.Count == 0 ? verdict : gate.Decide(_renames, entry, BatchStart);
+    }
+
     /// <summary>A join cannot be undone, so a large entry waits at its sender until there is memory for it.</summary>
     private bool HasMemoryFor(in ReplicatedEntry entry)
     {
@@ -219,6 +232,7 @@ internal sealed class EntryApplier(
         newest = Stamp.Zero;
         bool isNew = false;
         _renames.Clear();
+        _counterTrims.Clear();
         JournalEntry.RecordEnumerator records = entry.Records;
         while (records.MoveNext())
         {
@@ -243,6 +257,11 @@ internal sealed class EntryApplier(
             newest = Stamp.Max(newest, records.Tag == RenameRecord.Tag
                 ? CheckRename(entry, records)
                 : RecordCheck.Delta(data.Types, context.Origins, records.Tag, records.Element, records.Delta));
+            if (records.Tag == RangeTombstone.Tag && RangeTombstone.Read(records) is { WithCounters: true } range)
+            {
+                _counterTrims.Add(PendingClear.OfRange(records.Partition, records.Name.ToArray(), range, entry.Stamp));
+            }
+
             mask |= locks.Of(records.Name);
             isNew |= !context.IsApplied(records.Partition, new Dot(entry.Stamp, entry.Origin));
         }
@@ -285,8 +304,8 @@ internal sealed class EntryApplier(
                 continue;
             }
 
-            // A rename compares its keys before the join.
-            if (entry.Count > 1 && _renames.Count == 0 && Preload.IsLastMissing(records.Name))
+            // The gate compares the keys before the join.
+            if (entry.Count > 1 && _renames.Count + _counterTrims.Count == 0 && Preload.IsLastMissing(records.Name))
             {
                 Preload.NoteRemovals(RemovedBy(records));
             }

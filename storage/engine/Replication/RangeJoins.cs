@@ -54,6 +54,10 @@ internal sealed class RangeJoins(KeyspaceData data, CausalContext context)
         return state;
     }
 
+    /// <summary>Removes a record whose counter is about to be swept, before another is joined with it. Afterwards its old value is unknown.</summary>
+    public RecordState SweepAhead(KeyEntry entry, RecordKind kind, ReadOnlySpan<byte> suffix, in RecordState state) =>
+        data.RangeSweeps.FindWithCounters(entry.Name) is { } sweep && sweep.Tombstone.TryRemove(kind, suffix, state, out RecordState left) ? left : state;
+
     /// <summary>Starts a sweep. Its range is hidden if the collection has the digest for which its remaining elements are known.</summary>
     private void Start(RangeSweep sweep, KeyEntry entry, ulong digest)
     {

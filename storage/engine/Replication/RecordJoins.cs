@@ -59,8 +59,7 @@ internal sealed class RecordJoins(
 
         if (record.Tag == RangeTombstone.Tag)
         {
-            var range = RangeTombstone.Read(record.Element, VersionVector.Read(record.Delta, out _));
-            _trims.Join(PendingClear.OfRange(entry.Partition, entry.Name, range, stamp), entry, Effects);
+            _trims.Join(PendingClear.OfRange(entry.Partition, entry.Name, RangeTombstone.Read(record), stamp), entry, Effects);
             return;
         }
 
@@ -100,6 +99,31 @@ internal sealed class RecordJoins(
             $"no loaded module knows record kind {record.Tag}");
         ElementSuffix.Write(_suffix, kind, record.Element);
         return _suffix.ToArray();
+    }
+
+    /// <summary>Whether a peer's entry has to wait for a sweep. Its keys are locked, and what it writes is in memory.</summary>
+    public bool AwaitsSweep(in ReplicatedEntry entry)
+    {
+        for (JournalEntry.RecordEnumerator record = entry.Records; !data.RangeSweeps.IsEmpty && record.MoveNext();)
+        {
+            RangeSweep? counters = data.RangeSweeps.FindWithCounters(record.Name);
+            bool waits = record.Tag switch
+            {
+                // The digest is only comparable afterwards.
+                RangeTombstone.Tag => data.RangeSweeps.Find(record.Name) is not null && RangeTombstone.Read(record).WithCounters,
+
+                // A vector would take the base values of the trimmed counters, and so move them out of the range.
+                JournalEntry.ClearTag => counters is not null && !JournalEntry.IsMoment(record, out _),
+                _ => counters is { NeedsCheckpoint: true } && data.Types.KindOf(record.Tag) == counters.Kind &&
+                    IsRemovedBy(counters, SuffixOf(record)),
+            };
+            if (waits)
+            {
+                return true;
+            }
+        }
+
+        return false;
     }
 
     /// <summary>Data that was read for the next joins before the locks were taken.</summary>
@@ -313,15 +337,25 @@ internal sealed class RecordJoins(
         }
 
         RecordState old = (entry.Elements?.Get(_suffix.Written) ?? default).Hiding(null);
-        RecordState joined = IsNext(old, delta, kind, entry.Partition, out _, out _, out _)
+        RecordState kept = snapshotDigests is null ? _trims.SweepAhead(entry, kind, _suffix.Written, old) : old;
+        RecordState joined = IsNext(kept, delta, kind, entry.Partition, out _, out _, out _)
             ? RecordState.Read(delta)
-            : Joined(WithResets(entry, _suffix.Written, old, delta), delta, kind, entry);
+            : Joined(WithResets(entry, _suffix.Written, kept, delta), delta, kind, entry);
         if (!joined.IsEmpty || !old.IsEmpty)
         {
-            context.Counters.Note(entry, element, old, joined);
+            context.Counters.Note(entry, element, kept, joined);
             Put(entry, _suffix.Written, joined);
         }
+
+        if (!_isReplay && entry.Elements is { } elements)
+        {
+            elements.PeerWrittenAt = Stamp.Max(elements.PeerWrittenAt, stamp);
+        }
     }
+
+    private bool IsRemovedBy(RangeSweep sweep, byte[] suffix) =>
+        data.ShardOf(sweep.Partition).Find(data.HashOf(sweep.Name), sweep.Name)?.Elements is { } elements &&
+        sweep.Tombstone.TryRemove(sweep.Kind, suffix, elements.Get(suffix), out _);
 
     /// <summary>Adds the stored resets that a delta has to meet. A snapshot is joined without locks, and does without them.</summary>
     private RecordState WithResets(KeyEntry entry, ReadOnlySpan<byte> suffix, in RecordState old, ReadOnlySpan<byte> delta) =>

@@ -33,7 +33,7 @@ internal sealed class RemovalChunks(KeyspaceData data, CausalContext context, Co
     {
         var chunks = new List<byte[]>();
         var writer = new RecordWriter();
-        foreach (PendingClear clear in context.Clears.In(partition))
+        foreach (PendingClear clear in context.Clears.In(partition).Where(static clear => clear.IsJoin))
         {
             chunks.Add(Write(clear));
         }

@@ -7,7 +7,7 @@ using Marekvs.Storage.Engine.Journal;
 namespace Marekvs.Storage.Engine.Replication;
 
 /// <summary>The incoming streams: where each begins, and how far it is applied.</summary>
-internal sealed class StreamTarget(CausalContext context, JournalLog journal, RenameGate renames, BatchServices services) : IStreamTarget
+internal sealed class StreamTarget(CausalContext context, JournalLog journal, DigestGate gate, BatchServices services) : IStreamTarget
 {
     private readonly RecordWriter _scratch = new();
     private readonly Dictionary<ushort, PartitionSet> _brought = [];
@@ -17,7 +17,7 @@ internal sealed class StreamTarget(CausalContext context, JournalLog journal, Re
 
     public JournalCursor KeptCursorOf(ushort node) => services.Cursors.DurableOf(node);
 
-    public long CompleteThrough(ushort node) => renames.CompleteThrough(new Origin(node, CursorOf(node).Incarnation));
+    public long CompleteThrough(ushort node) => gate.CompleteThrough(new Origin(node, CursorOf(node).Incarnation));
 
     public void Forget(ushort node)
     {
@@ -51,7 +51,7 @@ internal sealed class StreamTarget(CausalContext context, JournalLog journal, Re
                 return false;
             }
 
-            if (!TryOpenGap(origin, floor) || !renames.TryOpenGaps(origin.Node, TryOpenGap))
+            if (!TryOpenGap(origin, floor) || !gate.TryOpenGaps(origin.Node, TryOpenGap))
             {
                 return false;
             }
@@ -87,11 +87,11 @@ internal sealed class StreamTarget(CausalContext context, JournalLog journal, Re
 
     public void ReportSkipped() => services.Overtaken.ReportSkipped();
 
-    /// <summary>The gap for a refused rename, which may be of an earlier incarnation than the stream.</summary>
-    private bool TryOpenGap(Dot rename)
+    /// <summary>The gap for a refused entry, which may be of an earlier incarnation than the stream.</summary>
+    private bool TryOpenGap(Dot refused)
     {
-        context.Applied.RaiseFloors(rename.Origin, rename.Stamp);
-        return TryOpenGap(rename.Origin, rename.Stamp);
+        context.Applied.RaiseFloors(refused.Origin, refused.Stamp);
+        return TryOpenGap(refused.Origin, refused.Stamp);
     }
 
     /// <returns>False if the journal cannot take it.</returns>

@@ -75,6 +75,9 @@ internal sealed class Collection(KeyTypeCatalog types, ElementTree? tree = null)
     /// <summary>Trimmed ranges that clients do not see. Dropping them is safe: calls then wait for the sweep.</summary>
     public HiddenRanges? Hidden { get; set; }
 
+    /// <summary>The newest element write that a peer has streamed since the collection was loaded.</summary>
+    public Stamp PeerWrittenAt { get; set; }
+
     /// <summary>Elements that stay in memory for calls that asked for them.</summary>
     public ElementPins Pins => _pins ??= new ElementPins();
 

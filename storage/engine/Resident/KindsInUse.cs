@@ -51,6 +51,9 @@ internal sealed class KindsInUse : IRecordKinds
     /// <summary>Stands for journal records that omit a long key name. Until it is in use, each record has its key.</summary>
     public const byte RepeatedKeyTag = 22;
 
+    /// <summary>Stands for range tombstones over counters in a cluster.</summary>
+    public const byte CounterTrimTag = 21;
+
     private readonly KeyTypeCatalog _types;
     private readonly ILogger _logger;
     private readonly string? _path;
@@ -127,6 +130,7 @@ internal sealed class KindsInUse : IRecordKinds
 
     private IEnumerable<KnownRecordKind> All =>
     [
+        new(CounterTrimTag, "counter trim", Hash: 0, IsInUse: false),
         new(RepeatedKeyTag, "repeated key", Hash: 0, IsInUse: false),
         new(CounterRenameTag, "counter rename", Hash: 0, IsInUse: false),
         new(PatchTag, PatchName, Hash: 0, IsInUse: false),

@@ -1,5 +1,6 @@
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
+using Marekvs.Storage.Engine.Journal;
 
 namespace Marekvs.Storage.Engine.Resident;
 
@@ -38,7 +39,8 @@ internal sealed class RangeTombstone(byte[] from, byte[] to, VersionVector vecto
     /// <summary>The number of elements that the writer had in the range.</summary>
     public long Count { get; init; }
 
-    /// <summary>Whether it removes increments too. That is not a join, so only a standalone node writes it.</summary>
+    /// <summary>Whether it removes increments too. That is not a join: it is only right for a collection with the <see cref="Digest"/>, and in a
+    /// cluster only if all increments are its writer's.</summary>
     public bool WithCounters { get; init; }
 
     /// <summary>Whether this node has removed the elements that it had.</summary>
@@ -47,6 +49,9 @@ internal sealed class RangeTombstone(byte[] from, byte[] to, VersionVector vecto
         get => _isSwept;
         set => _isSwept = value;
     }
+
+    /// <exception cref="RecordFormatException">It does not decode.</exception>
+    public static RangeTombstone Read(in JournalEntry.RecordEnumerator record) => Read(record.Element, VersionVector.Read(record.Delta, out _));
 
     /// <exception cref="RecordFormatException">It does not decode.</exception>
     public static RangeTombstone Read(ReadOnlySpan<byte> element, VersionVector vector)
@@ -110,7 +115,7 @@ internal sealed class RangeTombstone(byte[] from, byte[] to, VersionVector vecto
     public bool TryRemove(RecordKind kind, ReadOnlySpan<byte> suffix, in RecordState state, out RecordState left)
     {
         left = default;
-        RecordState covered = CoveredPartOf(state);
+        RecordState covered = CoveredPartOf(state.Hiding(null));
         if (!covered.IsVisible || !Contains(kind, ElementSuffix.NameIn(kind, suffix), covered.ToValue()))
         {
             return false;
@@ -137,7 +142,7 @@ internal sealed class RangeTombstone(byte[] from, byte[] to, VersionVector vecto
 
         if (WithCounters)
         {
-            // Without concurrent writers, an element that was written later has either been swept before or lay outside the range.
+            // An element that was written later has either been removed before that, or lay outside the range.
             return state.LiveDots().Concat(cell.Slots.Select(static slot => new Dot(slot.Updated, slot.Origin))).All(vector.Covers) ? state : default;
         }
 

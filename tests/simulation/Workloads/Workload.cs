@@ -158,6 +158,19 @@ internal sealed class Workload(Random random, Oracle oracle, Action<string> trac
         new MixedFamily(
             "ranked", "ZADD K 1 a 2 b 3 c 4 U", "ZADD K GT 9 a 5 d", "ZADD K 0 c 7 b", "ZINCRBY K 3 d", "ZREMRANGEBYRANK K 0 1",
             "ZREMRANGEBYSCORE K 2 5", "PEXPIRE K T", "DEL K"),
+        new ElementFamily("trending")
+        {
+            // Each key has the counters of one node, which can then trim them with a tombstone.
+            Add = static (client, key) => [client.Node.Number % 3 == key[^1] % 3 ? "ZINCRBY" : "ZADD", key, client.Unique, "e" + client.Unique],
+            Remove = static (key, score) => ["ZREMRANGEBYSCORE", key, score, score],
+            List = static key => ["ZRANGE", key, "0", "-1"],
+            Read = static listing => listing.Texts.Select(member => (member, member[1..])),
+            Count = "ZCARD",
+            DeletesOf = 2,
+        },
+        new MixedFamily(
+            "board", "ZADD K 1 a 2 b 3 c 4 U; ZINCRBY K 3 a; ZINCRBY K -2 c", "ZINCRBY K 2 b", "ZREMRANGEBYRANK K 0 1", "ZREMRANGEBYSCORE K 2 4", "ZREM K a",
+            "DEL K"),
         new MixedFamily("recent", "XADD K * f U", "XADD K * g U", "XADD K MAXLEN 2 * f U", "XTRIM K MAXLEN 0"),
     ];
 

@@ -6,8 +6,8 @@ using Marekvs.Storage.Engine.Resident;
 
 namespace Marekvs.Storage.Engine.Replication;
 
-/// <summary>What becomes of a stream entry with a <see cref="RenameRecord"/>.</summary>
-internal enum RenameVerdict
+/// <summary>What becomes of a stream entry at the <see cref="DigestGate"/>.</summary>
+internal enum GateVerdict
 {
     Apply,
 
@@ -19,24 +19,25 @@ internal enum RenameVerdict
 }
 
 /// <summary>
-/// Decides whether a peer's rename can be applied here. If the keys differ from the writer's for good, the rename is <i>refused</i>:
-/// the stream begins again with a gap that covers it, and repair brings its result.
+/// Decides about a peer's records that are only right for keys as their writer had them: a <see cref="RenameRecord"/>, and a
+/// <see cref="RangeTombstone"/> with counters. If the keys differ for good, the entry is <i>refused</i>: the stream begins again with a gap
+/// that covers it, and repair brings its result.
 /// </summary>
-internal sealed class RenameGate(KeyspaceData data, CausalContext context)
+internal sealed class DigestGate(KeyspaceData data, CausalContext context)
 {
-    /// <summary>How long a rename holds up its stream for writes of third nodes, or for a sweep.</summary>
+    /// <summary>How long an entry holds up its stream for writes of third nodes, or for a sweep.</summary>
     private const int PatienceMilliseconds = 1000;
 
     private readonly Lock _lock = new();
     private readonly RecordDigests _digests = new(data.Types);
-    private readonly Dictionary<ushort, (Dot Rename, long Since)> _postponed = [];
+    private readonly Dictionary<ushort, (Dot Entry, long Since)> _postponed = [];
     private readonly List<Refusal> _refusals = [];
 
     /// <summary>The shards are locked, and the keys are in memory or absent. An entry is applied whole or not at all.</summary>
     /// <param name="renames">The renames of the entry.</param>
     /// <param name="entry">The entry.</param>
     /// <param name="position">A position in the sender's journal at or before it.</param>
-    public RenameVerdict Decide(List<RenameRecord> renames, in ReplicatedEntry entry, long position)
+    public GateVerdict Decide(List<RenameRecord> renames, in ReplicatedEntry entry, long position)
     {
         var dot = new Dot(entry.Stamp, entry.Origin);
         List<ushort> partitions = PartitionsOf(entry);
@@ -46,7 +47,7 @@ internal sealed class RenameGate(KeyspaceData data, CausalContext context)
         {
             if (isSole && renames.TrueForAll(HasArrived))
             {
-                return RenameVerdict.Skip;
+                return GateVerdict.Skip;
             }
 
             if (_refusals.Exists(refusal => refusal.Entry == dot))
@@ -57,32 +58,50 @@ internal sealed class RenameGate(KeyspaceData data, CausalContext context)
             if (renames.Find(rename => !IsReady(rename) || !Matches(rename, isSole)) is not { } unmatched)
             {
                 return renames.TrueForAll(rename => data.Moves.TryAddReplicated(rename.Partition, isOfPeer: true))
-                    ? RenameVerdict.Apply
-                    : RenameVerdict.Postpone;
+                    ? GateVerdict.Apply
+                    : GateVerdict.Postpone;
             }
 
-            return (IsReady(unmatched) && !IsBehind(unmatched)) || HasWaited(dot) ? Refuse(entry, position) : RenameVerdict.Postpone;
+            return (IsReady(unmatched) && !IsBehind(unmatched)) || HasWaited(dot) ? Refuse(entry, position) : GateVerdict.Postpone;
+        }
+    }
+
+    /// <summary>The same for the range tombstones with counters. Their keys have no unfinished sweep.</summary>
+    public GateVerdict Decide(List<PendingClear> trims, in ReplicatedEntry entry, long position)
+    {
+        var dot = new Dot(entry.Stamp, entry.Origin);
+        trims = trims.FindAll(trim => !context.IsApplied(trim.Partition, dot));
+        lock (_lock)
+        {
+            if (_refusals.Exists(refusal => refusal.Entry == dot))
+            {
+                return Refuse(entry, position);
+            }
+
+            return trims.Exists(trim => IsBehind(trim.Partition, trim.Range!.Vector, dot.Origin))
+                ? HasWaited(dot) ? Refuse(entry, position) : GateVerdict.Postpone
+                : trims.TrueForAll(trim => Matches(trim, dot.Origin)) ? GateVerdict.Apply : Refuse(entry, position);
         }
     }
 
     /// <summary>Leaves an entry to repair. It is postponed until its gap is open.</summary>
-    public RenameVerdict Refuse(in ReplicatedEntry entry, long position)
+    public GateVerdict Refuse(in ReplicatedEntry entry, long position)
     {
         var dot = new Dot(entry.Stamp, entry.Origin);
         lock (_lock)
         {
             if (_refusals.Find(refusal => refusal.Entry == dot) is { } known)
             {
-                return known.HasGap ? RenameVerdict.Skip : RenameVerdict.Postpone;
+                return known.HasGap ? GateVerdict.Skip : GateVerdict.Postpone;
             }
 
             _refusals.AddRange(PartitionsOf(entry).Distinct().Where(static partition => partition != JournalEntry.EveryPartition)
                 .Select(partition => new Refusal(partition, dot, position)));
-            return RenameVerdict.Postpone;
+            return GateVerdict.Postpone;
         }
     }
 
-    /// <summary>Opens the gaps for the refused renames of a node whose stream begins again.</summary>
+    /// <summary>Opens the gaps for the refused entries of a node whose stream begins again.</summary>
     /// <returns>False if one could not be opened.</returns>
     public bool TryOpenGaps(ushort node, Predicate<Dot> tryOpen)
     {
@@ -138,14 +157,21 @@ internal sealed class RenameGate(KeyspaceData data, CausalContext context)
             context.Clears.NewestOf(rename.Partition, rename.Destination) < rename.Dot.Stamp;
     }
 
+    /// <summary>Only the applied vector rejects the writer's removed counters if repair brings them again, so its stream must have no gap.</summary>
+    private bool Matches(PendingClear trim, Origin writer) =>
+        Find(trim.Partition, trim.Name) is { Doubt: null, Elements: { } elements } && elements.DigestSum == trim.Range!.Digest &&
+        context.Applied.IsContinuous(trim.Partition, writer);
+
     private bool HasArrived(RenameRecord rename) =>
         Find(rename.Partition, rename.Destination) is { } key && (key.Elements?.Restamp?.Dot == rename.Dot || key.Value.Dot == rename.Dot);
 
     private bool IsReady(RenameRecord rename) => ClusterRename.AreReady(data, rename.Partition, rename.Source, rename.Destination, rename.Dot.Origin);
 
+    private bool IsBehind(RenameRecord rename) => IsBehind(rename.Partition, rename.Deleted, rename.Dot.Origin);
+
     /// <summary>Whether writes of third nodes are missing that the writer had.</summary>
-    private bool IsBehind(RenameRecord rename) =>
-        rename.Deleted.Entries.Any(seen => seen.Key != rename.Dot.Origin && !context.IsApplied(rename.Partition, new Dot(seen.Value, seen.Key)));
+    private bool IsBehind(ushort partition, VersionVector vector, Origin writer) =>
+        vector.Entries.Any(seen => seen.Key != writer && !context.IsApplied(partition, new Dot(seen.Value, seen.Key)));
 
     private KeyEntry? Find(ushort partition, byte[] name) => data.ShardOf(partition).Find(data.HashOf(name), name);
 
@@ -169,7 +195,7 @@ internal sealed class RenameGate(KeyspaceData data, CausalContext context)
     private bool HasWaited(Dot entry)
     {
         long now = context.Times.ElapsedMilliseconds;
-        if (_postponed.GetValueOrDefault(entry.Origin.Node).Rename != entry)
+        if (_postponed.GetValueOrDefault(entry.Origin.Node).Entry != entry)
         {
             _postponed[entry.Origin.Node] = (entry, now);
         }
