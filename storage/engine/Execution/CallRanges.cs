@@ -11,6 +11,10 @@ namespace Marekvs.Storage.Engine.Execution;
 /// </summary>
 internal sealed class CallRanges(EngineCall call, KeyspaceData data, CausalContext context, CallDeltas deltas, ElementVerbs verbs)
 {
+    /// <summary>A replica may refuse a tombstone over counters, so that must be alone in its entry.</summary>
+    private bool MayBeGated =>
+        call is { Slicing: Slicing.Ranges, RunsCommands: false, Effects.Records: 0 } && data.Kinds.RefusalOf(KindsInUse.CounterTrimTag) is null;
+
     /// <summary>The number of elements from which a removal is written as a range tombstone, or else runs in slices.</summary>
     public long ThresholdOf(KeyEntry entry, RecordKind order) => TombstoneThresholdOf(entry, order) ??
         (call.Slicing == Slicing.Ranges ? data.LargeKeys.TrimElements(entry, data.Memory.BytesMax) : long.MaxValue);
@@ -26,6 +30,12 @@ internal sealed class CallRanges(EngineCall call, KeyspaceData data, CausalConte
         Collection elements = entry.Elements!;
         bool isAll = count == data.Types.TypeOf(order.Tag)!.Kinds.Sum(kind => CountOf(entry, kind));
         bool isGated = elements.HasCounters && !call.IsAlone;
+        if (isGated && !isAll && MayBeGated && call.Ticket!.CanForward && elements.CounterOrigins.Sole is { } owner && owner.Node != context.Origin.Node)
+        {
+            (call.Needs.ForwardTo, call.Needs.ForwardNode) = (entry.Partition, owner.Node);
+            return;
+        }
+
         if ((isAll && isGated) || (TombstoneThresholdOf(entry, order) is null && (!isAll || elements.HasCounters)))
         {
             call.Reservations.WantsSlices = true;
@@ -164,11 +174,9 @@ internal sealed class CallRanges(EngineCall call, KeyspaceData data, CausalConte
         return isPossible ? threshold : null;
     }
 
-    /// <summary>A node's own counters need no reset, because nobody else continues their totals. A replica may refuse such a tombstone,
-    /// so it must be alone in its entry.</summary>
-    private bool MayRemoveCounters(Collection elements) => call.IsAlone ||
-        (call is { Slicing: Slicing.Ranges, RunsCommands: false, Effects.Records: 0 } && data.Kinds.RefusalOf(KindsInUse.CounterTrimTag) is null &&
-            elements.CounterOrigins.AreAtMost(context.Origin) && call.Now - elements.PeerWrittenAt.UnixMilliseconds >= data.RangeSweeps.QuietMilliseconds);
+    /// <summary>A node's own counters need no reset, because nobody else continues their totals.</summary>
+    private bool MayRemoveCounters(Collection elements) => call.IsAlone || (MayBeGated && elements.CounterOrigins.AreAtMost(context.Origin) &&
+        call.Now - elements.PeerWrittenAt.UnixMilliseconds >= data.RangeSweeps.QuietMilliseconds);
 
     private SkippingCursor Skipping(KeyEntry entry, RecordKind kind, HiddenRanges hidden, RecordCursor walk, bool reverse) =>
         new(call, kind, hidden, walk, range => verbs.ScanFrom(entry, kind, reverse ? range.From : range.To, reverse));

@@ -495,7 +495,7 @@ internal sealed class CallRunner(
         if (call.Needs.ForwardTo is { } partition)
         {
             ticket.Finish();
-            ticket.ForwardPartition = partition;
+            (ticket.ForwardPartition, ticket.ForwardNode) = (partition, call.Needs.ForwardNode);
             return ExecuteOutcome.Forward;
         }
 

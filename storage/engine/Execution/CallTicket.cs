@@ -84,6 +84,9 @@ public sealed class CallTicket : IValueTaskSource, IKeyWaiter
     /// <summary>After <see cref="ExecuteOutcome.Forward"/>, the partition of the large remote collection.</summary>
     public ushort ForwardPartition { get; internal set; }
 
+    /// <summary>The node that can trim the collection in one step, because its counters are that node's; 0 if any owner will do.</summary>
+    public ushort ForwardNode { get; internal set; }
+
     /// <summary>The session's writes at other nodes, which cached keys must include; null for none.</summary>
     internal CausalToken? Token { get; set; }
 

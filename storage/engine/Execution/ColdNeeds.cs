@@ -39,8 +39,11 @@ internal sealed class ColdNeeds
     /// <summary>Whether the call may have read part of a transaction.</summary>
     public bool IsFractured { get; set; }
 
-    /// <summary>The partition of a large collection among <see cref="Unleased"/>, where the call should run instead; or null.</summary>
+    /// <summary>The partition of a large collection, at whose owner the call should run instead; or null.</summary>
     public ushort? ForwardTo { get; set; }
+
+    /// <inheritdoc cref="CallTicket.ForwardNode"/>
+    public ushort ForwardNode { get; set; }
 
     /// <summary>What the call has to know of the keys of the cluster, or null.</summary>
     public KeyQuery? Survey { get; set; }
@@ -51,7 +54,7 @@ internal sealed class ColdNeeds
     public bool IsEmpty => Shards == 0 && Obstacle is null && !IsOfThread && HasNoData && !IsOfPeers;
 
     /// <summary>Whether other nodes have to be asked.</summary>
-    public bool IsOfPeers => _unleased.Count > 0 || Fence is not null || Survey is not null || IsFractured;
+    public bool IsOfPeers => _unleased.Count > 0 || Fence is not null || Survey is not null || IsFractured || ForwardNode != 0;
 
     /// <summary>Whether the store has all that is missing.</summary>
     public bool IsOfStore => Shards == 0 && Obstacle is null && !IsOfThread && !HasNoData && !IsOfPeers;
@@ -123,7 +126,7 @@ internal sealed class ColdNeeds
             Fence = null;
             Obstacle = null;
             Survey = null;
-            ForwardTo = null;
+            (ForwardTo, ForwardNode) = (null, 0);
             Shards = 0;
             LargePayloadBytes = 0;
             IsOfThread = IsOutOfReach = IsFractured = false;
