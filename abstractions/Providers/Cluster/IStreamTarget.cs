@@ -26,7 +26,7 @@ public interface IStreamTarget
     /// stamped up to this.</param>
     /// <param name="filter">Which partitions it brings. Nothing begins while it lacks one that is attached here.</param>
     /// <exception cref="RecordFormatException">No such stream can be.</exception>
-    /// <returns>Whether it began.</returns>
+    /// <returns>Whether it began. It does not while a floor lies too far ahead of this node's clock.</returns>
     bool Begin(Origin origin, JournalCursor at, Stamp floor, StreamFilter filter);
 
     /// <summary>A node is gone for good: should it come back, it is read from the beginning.</summary>

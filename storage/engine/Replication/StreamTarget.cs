@@ -40,13 +40,9 @@ internal sealed class StreamTarget(CausalContext context, JournalLog journal, Di
 
             context.Origins.Admit(origin);
 
-            bool isFloorKnown = filter.Floor != Stamp.Latest;
-            if (Stamp.Max(floor, isFloorKnown ? filter.Floor : Stamp.Zero) > context.LatestAcceptable)
-            {
-                throw new RecordFormatException("a stream begins in the far future");
-            }
-
-            if (!context.Applied.Attached.IsWithin(filter.Partitions))
+            // A clock that is ahead is no protocol error. Dropping the connection for it would hand that peer its coordinator roles back.
+            bool isTooEarly = Stamp.Max(floor, filter.Floor == Stamp.Latest ? Stamp.Zero : filter.Floor) > context.LatestAcceptable;
+            if (isTooEarly || !context.Applied.Attached.IsWithin(filter.Partitions))
             {
                 return false;
             }

@@ -69,6 +69,26 @@ public sealed class HoldingTests
         Assert.IsGreaterThan(0, entries.Length);
     }
 
+    /// <summary>An exception would drop the connection, and with it the calls that are forwarded over it.</summary>
+    [TestMethod]
+    [DataRow(true)]
+    [DataRow(false)]
+    public async Task Begin_OfAPeerWhoseClockIsAhead_IsPostponed(bool hasGap)
+    {
+        await using var sites = new Sites(2);
+        (IReplica a, IReplica b) = (Sites.Of(sites.A), Sites.Of(sites.B));
+        sites.A.Advance(60_000);
+        sites.A.Run("SET k v");
+        Stamp ahead = a.Applied[a.Origin];
+        bool begin() => b.Streams.Begin(a.Origin, a.Journal.End, hasGap ? ahead : Stamp.Zero, new StreamFilter(PartitionSet.All, hasGap ? Stamp.Zero : ahead));
+
+        Assert.IsFalse(begin());
+        Assert.AreEqual(default, b.Streams.CursorOf(1));
+
+        sites.B.Advance(60_000);
+        Assert.IsTrue(begin());
+    }
+
     [TestMethod]
     public async Task Begin_OfAStreamThatLacksWhatIsAttached_IsRefused()
     {
