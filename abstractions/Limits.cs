@@ -552,11 +552,15 @@ public static class Limits
     /// anew.</summary>
     public const int RewoundEntriesMax = 1_000;
 
+    /// <summary>The same for elements of a collection larger than memory that comes to light again.</summary>
+    public const int ResentElementsMax = 100_000;
+
     /// <summary>The number of elements from which a trim is written as one range tombstone.</summary>
     public const int RangeTombstoneElementsMin = 2048;
 
-    /// <summary>The same for elements of a collection larger than memory that comes to light again.</summary>
-    public const int ResentElementsMax = 100_000;
+    /// <summary>How long no peer must have written a collection for its counters to be trimmed with a range tombstone. A concurrent write
+    /// makes replicas refuse that, and repair the whole key.</summary>
+    public const int CounterTrimQuietMilliseconds = 2000;
 
     /// <summary>Past totals of counters that a node keeps, so that a blind write can reset a counter which has grown since.</summary>
     public const int CounterHistoryMax = 131_072;

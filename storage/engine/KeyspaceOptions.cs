@@ -133,9 +133,8 @@ public sealed class KeyspaceOptions
     /// <summary>See <see cref="Limits.RangeTombstoneElementsMin"/>; tests lower it.</summary>
     internal int RangeTombstoneElements { get; init; } = Limits.RangeTombstoneElementsMin;
 
-    /// <summary>How long no peer must have written a collection for its counters to be trimmed with a range tombstone. A concurrent write
-    /// makes replicas refuse that, and repair the whole key; tests provoke that.</summary>
-    internal int CounterTrimQuietMilliseconds { get; init; } = 2000;
+    /// <summary>See <see cref="Limits.CounterTrimQuietMilliseconds"/>; tests lower it to provoke refusals.</summary>
+    internal int CounterTrimQuietMilliseconds { get; init; } = Limits.CounterTrimQuietMilliseconds;
 
     /// <summary>Bytes that one entry of the journal may have.</summary>
     internal int EntryBytesMax { get; init; } = Limits.EntryBytesMax;

@@ -33,19 +33,20 @@ internal sealed class DigestGate(KeyspaceData data, CausalContext context)
     private readonly Dictionary<ushort, (Dot Entry, long Since)> _postponed = [];
     private readonly List<Refusal> _refusals = [];
 
-    /// <summary>The shards are locked, and the keys are in memory or absent. An entry is applied whole or not at all.</summary>
-    /// <param name="renames">The renames of the entry.</param>
+    /// <summary>The shards are locked, the keys are in memory or absent, and the trimmed ones have no unfinished sweep.
+    /// An entry is applied whole or not at all.</summary>
+    /// <param name="records">The gated records of the entry.</param>
     /// <param name="entry">The entry.</param>
     /// <param name="position">A position in the sender's journal at or before it.</param>
-    public GateVerdict Decide(List<RenameRecord> renames, in ReplicatedEntry entry, long position)
+    public GateVerdict Decide(GatedRecords records, in ReplicatedEntry entry, long position)
     {
         var dot = new Dot(entry.Stamp, entry.Origin);
-        List<ushort> partitions = PartitionsOf(entry);
-        bool isSole = partitions.Count == 1;
-        renames = renames.FindAll(rename => !context.IsApplied(rename.Partition, dot));
+        bool isSole = PartitionsOf(entry).Count == 1;
+        List<RenameRecord> renames = records.Renames.FindAll(rename => !context.IsApplied(rename.Partition, dot));
+        List<PendingClear> trims = records.Trims.FindAll(trim => !context.IsApplied(trim.Partition, dot));
         lock (_lock)
         {
-            if (isSole && renames.TrueForAll(HasArrived))
+            if (isSole && trims.Count == 0 && renames.TrueForAll(HasArrived))
             {
                 return GateVerdict.Skip;
             }
@@ -55,32 +56,19 @@ internal sealed class DigestGate(KeyspaceData data, CausalContext context)
                 return Refuse(entry, position);
             }
 
-            if (renames.Find(rename => !IsReady(rename) || !Matches(rename, isSole)) is not { } unmatched)
+            RenameRecord? unmatched = renames.Find(rename => !IsReady(rename) || !Matches(rename, isSole));
+            if (trims.Exists(trim => IsBehind(trim.Partition, trim.Range!.Vector, dot.Origin)) ||
+                (unmatched is not null && (!IsReady(unmatched) || IsBehind(unmatched))))
             {
-                return renames.TrueForAll(rename => data.Moves.TryAddReplicated(rename.Partition, isOfPeer: true))
-                    ? GateVerdict.Apply
-                    : GateVerdict.Postpone;
+                return HasWaited(dot) ? Refuse(entry, position) : GateVerdict.Postpone;
             }
 
-            return (IsReady(unmatched) && !IsBehind(unmatched)) || HasWaited(dot) ? Refuse(entry, position) : GateVerdict.Postpone;
-        }
-    }
-
-    /// <summary>The same for the range tombstones with counters. Their keys have no unfinished sweep.</summary>
-    public GateVerdict Decide(List<PendingClear> trims, in ReplicatedEntry entry, long position)
-    {
-        var dot = new Dot(entry.Stamp, entry.Origin);
-        trims = trims.FindAll(trim => !context.IsApplied(trim.Partition, dot));
-        lock (_lock)
-        {
-            if (_refusals.Exists(refusal => refusal.Entry == dot))
+            if (unmatched is not null || !trims.TrueForAll(trim => Matches(trim, dot.Origin)))
             {
                 return Refuse(entry, position);
             }
 
-            return trims.Exists(trim => IsBehind(trim.Partition, trim.Range!.Vector, dot.Origin))
-                ? HasWaited(dot) ? Refuse(entry, position) : GateVerdict.Postpone
-                : trims.TrueForAll(trim => Matches(trim, dot.Origin)) ? GateVerdict.Apply : Refuse(entry, position);
+            return renames.TrueForAll(rename => data.Moves.TryAddReplicated(rename.Partition, isOfPeer: true)) ? GateVerdict.Apply : GateVerdict.Postpone;
         }
     }
 

@@ -24,8 +24,8 @@ internal sealed class EntryApplier(
 
     private readonly RecordJoins _joins = new(data, context, reader, tombstones, changes);
     private readonly RecordWriter _scratch = new();
-    private readonly List<RenameRecord> _renames = [];
-    private readonly List<PendingClear> _counterTrims = [];
+    private readonly RangeJoins _trims = new(data, context);
+    private readonly GatedRecords _gated = new();
     private Stamp _deferred;
 
     /// <summary>The data that the last entry lacked.</summary>
@@ -111,7 +111,7 @@ internal sealed class EntryApplier(
         {
             // The gate checks the keys as they are before the entry, which therefore cannot be split.
             Preload.Release();
-            IsOverBudget = _renames.Count + _counterTrims.Count == 0;
+            IsOverBudget = _gated.IsEmpty;
             return IsOverBudget ? null : OutcomeOf(gate.Refuse(entry, BatchStart));
         }
 
@@ -149,13 +149,13 @@ internal sealed class EntryApplier(
             return ApplyOutcome.NoRoom;
         }
 
-        if (_joins.AwaitsSweep(entry))
+        if (_trims.AwaitsSweep(entry))
         {
             Preload.Release();
             return ApplyOutcome.NoRoom;
         }
 
-        if (Decide(entry) is not GateVerdict.Apply and var verdict)
+        if (!_gated.IsEmpty && gate.Decide(_gated, entry, BatchStart) is not GateVerdict.Apply and var verdict)
         {
             Preload.Release();
             return OutcomeOf(verdict);
@@ -195,12 +195,6 @@ internal sealed class EntryApplier(
         return ApplyOutcome.Applied;
     }
 
-    private GateVerdict Decide(in ReplicatedEntry entry)
-    {
-        GateVerdict verdict = _counterTrims.Count == 0 ? GateVerdict.Apply : gate.Decide(_counterTrims, entry, BatchStart);
-        return verdict != GateVerdict.Apply || _renames.Count == 0 ? verdict : gate.Decide(_renames, entry, BatchStart);
-    }
-
     /// <summary>A join cannot be undone, so a large entry waits at its sender until there is memory for it.</summary>
     private bool HasMemoryFor(in ReplicatedEntry entry)
     {
@@ -231,8 +225,7 @@ internal sealed class EntryApplier(
         ulong mask = 0;
         newest = Stamp.Zero;
         bool isNew = false;
-        _renames.Clear();
-        _counterTrims.Clear();
+        _gated.Clear();
         JournalEntry.RecordEnumerator records = entry.Records;
         while (records.MoveNext())
         {
@@ -259,7 +252,7 @@ internal sealed class EntryApplier(
                 : RecordCheck.Delta(data.Types, context.Origins, records.Tag, records.Element, records.Delta));
             if (records.Tag == RangeTombstone.Tag && RangeTombstone.Read(records) is { WithCounters: true } range)
             {
-                _counterTrims.Add(PendingClear.OfRange(records.Partition, records.Name.ToArray(), range, entry.Stamp));
+                _gated.Trims.Add(PendingClear.OfRange(records.Partition, records.Name.ToArray(), range, entry.Stamp));
             }
 
             mask |= locks.Of(records.Name);
@@ -275,7 +268,7 @@ internal sealed class EntryApplier(
         var rename = RenameRecord.Read(record, entry.Origin);
         RecordFormat.Require(!record.Name.SequenceEqual(record.Element) || entry.Count > 1, "a rename changes nothing");
         context.Origins.Admit(rename.Deleted);
-        _renames.Add(rename);
+        _gated.Renames.Add(rename);
         return Stamp.Max(rename.Dot.Stamp, rename.Deleted.Newest);
     }
 
@@ -305,7 +298,7 @@ internal sealed class EntryApplier(
             }
 
             // The gate compares the keys before the join.
-            if (entry.Count > 1 && _renames.Count + _counterTrims.Count == 0 && Preload.IsLastMissing(records.Name))
+            if (entry.Count > 1 && _gated.IsEmpty && Preload.IsLastMissing(records.Name))
             {
                 Preload.NoteRemovals(RemovedBy(records));
             }

@@ -101,31 +101,6 @@ internal sealed class RecordJoins(
         return _suffix.ToArray();
     }
 
-    /// <summary>Whether a peer's entry has to wait for a sweep. Its keys are locked, and what it writes is in memory.</summary>
-    public bool AwaitsSweep(in ReplicatedEntry entry)
-    {
-        for (JournalEntry.RecordEnumerator record = entry.Records; !data.RangeSweeps.IsEmpty && record.MoveNext();)
-        {
-            RangeSweep? counters = data.RangeSweeps.FindWithCounters(record.Name);
-            bool waits = record.Tag switch
-            {
-                // The digest is only comparable afterwards.
-                RangeTombstone.Tag => data.RangeSweeps.Find(record.Name) is not null && RangeTombstone.Read(record).WithCounters,
-
-                // A vector would take the base values of the trimmed counters, and so move them out of the range.
-                JournalEntry.ClearTag => counters is not null && !JournalEntry.IsMoment(record, out _),
-                _ => counters is { NeedsCheckpoint: true } && data.Types.KindOf(record.Tag) == counters.Kind &&
-                    IsRemovedBy(counters, SuffixOf(record)),
-            };
-            if (waits)
-            {
-                return true;
-            }
-        }
-
-        return false;
-    }
-
     /// <summary>Data that was read for the next joins before the locks were taken.</summary>
     public Preload Preload => field ??= new Preload(data, reader);
 
@@ -352,10 +327,6 @@ internal sealed class RecordJoins(
             elements.PeerWrittenAt = Stamp.Max(elements.PeerWrittenAt, stamp);
         }
     }
-
-    private bool IsRemovedBy(RangeSweep sweep, byte[] suffix) =>
-        data.ShardOf(sweep.Partition).Find(data.HashOf(sweep.Name), sweep.Name)?.Elements is { } elements &&
-        sweep.Tombstone.TryRemove(sweep.Kind, suffix, elements.Get(suffix), out _);
 
     /// <summary>Adds the stored resets that a delta has to meet. A snapshot is joined without locks, and does without them.</summary>
     private RecordState WithResets(KeyEntry entry, ReadOnlySpan<byte> suffix, in RecordState old, ReadOnlySpan<byte> delta) =>

@@ -292,11 +292,8 @@ internal static class PackedElements
     /// <summary>Writes an element whose content only its leaf can read; see <see cref="EncodedElements"/>.</summary>
     public static void PutContent(Span<byte> block, int at, ReadOnlySpan<byte> suffix, ReadOnlySpan<byte> content)
     {
-        block[at++] = (byte)Form.Derived;
-        WriteVarint(block, ref at, (ulong)suffix.Length);
-        WriteVarint(block, ref at, (ulong)content.Length);
-        suffix.CopyTo(block[at..]);
-        content.CopyTo(block[(at + suffix.Length)..]);
+        WriteFrame(block, ref at, (byte)Form.Derived, suffix, content.Length);
+        content.CopyTo(block[at..]);
     }
 
     /// <summary>Writes an element to where a block has room for it.</summary>
@@ -307,11 +304,7 @@ internal static class PackedElements
         BinaryPrimitives.WriteUInt32LittleEndian(block[StampBytes..], based.Origin.Value);
         Form form = FormOf(state);
         bool isForeign = form != Form.Derived && state.Origin != based.Origin;
-        block[at++] = (byte)((byte)marks | (byte)form | (isForeign ? ForeignBit : 0));
-        WriteVarint(block, ref at, (ulong)suffix.Length);
-        WriteVarint(block, ref at, (ulong)SizeOfContent(based, state));
-        suffix.CopyTo(block[at..]);
-        at += suffix.Length;
+        WriteFrame(block, ref at, (byte)((byte)marks | (byte)form | (isForeign ? ForeignBit : 0)), suffix, SizeOfContent(based, state));
         if (form == Form.Derived)
         {
             return;
@@ -326,6 +319,16 @@ internal static class PackedElements
 
         WriteNumbers(block, ref at, form, based.Stamp.Value, state);
         state.Visible.CopyTo(block[at..]);
+    }
+
+    /// <summary>Writes what precedes an element's content.</summary>
+    private static void WriteFrame(Span<byte> block, ref int at, byte marks, ReadOnlySpan<byte> suffix, int contentLength)
+    {
+        block[at++] = marks;
+        WriteVarint(block, ref at, (ulong)suffix.Length);
+        WriteVarint(block, ref at, (ulong)contentLength);
+        suffix.CopyTo(block[at..]);
+        at += suffix.Length;
     }
 
     private static Form FormOf(in RecordState state) =>

@@ -12,7 +12,7 @@ internal sealed class RangeSweeps
     /// <summary>The number of elements from which a removal is written as a range tombstone.</summary>
     public int Threshold { get; init; } = int.MaxValue;
 
-    /// <inheritdoc cref="KeyspaceOptions.CounterTrimQuietMilliseconds"/>
+    /// <inheritdoc cref="Abstractions.Limits.CounterTrimQuietMilliseconds"/>
     public int QuietMilliseconds { get; init; }
 
     public IRangeSweeper Sweeper { private get; set; } = null!;
