@@ -1,8 +1,10 @@
+using System.Runtime.CompilerServices;
 using Marekvs.Abstractions.Records;
+using Marekvs.Abstractions.Resp;
 
 namespace Marekvs.Abstractions.Commands;
 
-/// <summary>Different elements chosen at random, every choice of so many as likely as any other; for SRANDMEMBER,
+/// <summary>Elements chosen at random, every choice of so many as likely as any other; for SRANDMEMBER,
 /// HRANDFIELD and their like.</summary>
 /// <remarks>Draws first, then selection over the rest: every choice is equally likely, and few wanted elements cost
 /// few reads whatever the size.</remarks>
@@ -41,6 +43,66 @@ public static class RandomElements
 
         ElementCursor? ordered = wanted >= count ? key.ScanInserted(type.Kind) : null;
         Select(keyspace.Random, ordered ?? key.Scan(type.Kind), count, wanted, chosen, visit);
+    }
+
+    /// <summary>Writes that many independent draws to the reply, so elements may repeat. The caller writes the header.</summary>
+    /// <param name="call">The command.</param>
+    /// <param name="key">An existing key.</param>
+    /// <param name="type">Its type; elements of the counted kind are drawn.</param>
+    /// <param name="wanted">The number of draws.</param>
+    /// <param name="answer">Writes one element. Its output is reused for repeats.</param>
+    public static void WriteWithRepeats(in CommandCall call, Key key, KeyType type, long wanted, ElementAnswer answer)
+    {
+        ArgumentNullException.ThrowIfNull(type);
+        ArgumentNullException.ThrowIfNull(answer);
+        long count = wanted > FewElements ? key.Count(type) : 0;
+        if (count > FewElements && wanted > count / LargeWalkFromOneIn)
+        {
+            WriteFromWalk(call, key.Scan(type.Kind), count, wanted, answer);
+            return;
+        }
+
+        for (; wanted > 0 && key.TryDraw(type.Kind, out ElementCursor? drawn); wanted--)
+        {
+            answer(call.Writer, drawn.Element, drawn.Value);
+        }
+    }
+
+    /// <summary>Draws ranks in ascending order, encodes their elements in one walk, and shuffles them into the reply.</summary>
+    /// <remarks>Bentley and Saxe, "Generating Sorted Lists of Random Numbers", 1980.</remarks>
+    private static void WriteFromWalk(in CommandCall call, ElementCursor walk, long count, long wanted, ElementAnswer answer)
+    {
+        HeapRoom.OfProcess.Take(wanted <= Array.MaxLength ? wanted * Unsafe.SizeOf<Range>() : long.MaxValue / 2);
+        Range[] draws = GC.AllocateUninitializedArray<Range>((int)wanted);
+        var encoded = new RespWriter { ProtocolVersion = call.Writer.ProtocolVersion };
+        Random random = call.Keyspace.Random;
+        (double shareAhead, long passed, int start) = (1, 0, 0);
+        for (int i = 0; i < draws.Length; i++)
+        {
+            shareAhead *= Math.Pow(1 - random.NextDouble(), 1.0 / (draws.Length - i));
+            for (long rank = Math.Min(count - 1, (long)((1 - shareAhead) * count)); passed <= rank; passed++)
+            {
+                if (!walk.MoveNext())
+                {
+                    // The call runs again.
+                    return;
+                }
+
+                if (passed == rank)
+                {
+                    start = encoded.Length;
+                    answer(encoded, walk.Element, walk.Value);
+                }
+            }
+
+            draws[i] = start..encoded.Length;
+        }
+
+        random.Shuffle(draws);
+        foreach (Range draw in draws)
+        {
+            call.Writer.Raw(encoded.Written[draw]);
+        }
     }
 
     private static SortedSet<byte[]> NewNames() =>

@@ -39,7 +39,8 @@ internal static class HashDraws
 
         if (wanted < 0)
         {
-            DrawRepeatedly(call, key, -wanted, withValues);
+            WriteHeader(call.Writer, -wanted, withValues);
+            RandomElements.WriteWithRepeats(call, key, HashRecord.Type, -wanted, (writer, field, in value) => WriteField(writer, field, value, withValues));
         }
         else
         {
@@ -60,16 +61,6 @@ internal static class HashDraws
             : withValues && Math.Abs(wanted) > long.MaxValue / 2 ? Reply.Error("ERR value is out of range"u8)
             : default;
         return !error.IsError;
-    }
-
-    /// <summary>Answers with draws of which each is from all fields.</summary>
-    private static void DrawRepeatedly(in CommandCall call, Key key, long wanted, bool withValues)
-    {
-        WriteHeader(call.Writer, wanted, withValues);
-        for (long i = 0; i < wanted && key.TryDraw(HashRecord.Kind, out ElementCursor? drawn); i++)
-        {
-            WriteField(call.Writer, drawn.Element, drawn.Value, withValues);
-        }
     }
 
     private static void DrawDifferent(in CommandCall call, Key key, long wanted, bool withValues)

@@ -127,7 +127,8 @@ internal static class SetDraws
 
         if (wanted < 0)
         {
-            DrawRepeatedly(call, key, -wanted);
+            call.Writer.Array(-wanted);
+            RandomElements.WriteWithRepeats(call, key, SetRecord.Type, -wanted, static (writer, member, in _) => writer.Bulk(member));
         }
         else
         {
@@ -135,16 +136,6 @@ internal static class SetDraws
         }
 
         return Reply.Written;
-    }
-
-    /// <summary>Answers with draws of which each is from all members.</summary>
-    private static void DrawRepeatedly(in CommandCall call, Key key, long wanted)
-    {
-        call.Writer.Array(wanted);
-        for (long i = 0; i < wanted && key.TryDraw(SetRecord.Kind, out ElementCursor? drawn); i++)
-        {
-            call.Writer.Bulk(drawn.Element);
-        }
     }
 
     /// <summary>Chooses that many different members.</summary>

@@ -61,7 +61,9 @@ internal static class ZsetDraws
 
         if (wanted < 0)
         {
-            DrawRepeatedly(call.Writer, zset, -wanted, withScores);
+            ScoredAnswer.Begin(call.Writer, -wanted, withScores);
+            RandomElements.WriteWithRepeats(
+                call, zset.Key, ZsetRecord.Type, -wanted, (writer, member, in value) => ScoredAnswer.Write(writer, member, Score.Of(value), withScores));
             return Reply.Written;
         }
 
@@ -95,15 +97,5 @@ internal static class ZsetDraws
             : withScores && Math.Abs(wanted) > long.MaxValue / 2 ? Reply.Error("ERR value is out of range"u8)
             : default;
         return !error.IsError;
-    }
-
-    /// <summary>Answers with draws of which each is from all members.</summary>
-    private static void DrawRepeatedly(RespWriter writer, Zset zset, long wanted, bool withScores)
-    {
-        ScoredAnswer.Begin(writer, wanted, withScores);
-        for (long i = 0; i < wanted && zset.Key.TryDraw(ZsetRecord.Kind, out ElementCursor? drawn); i++)
-        {
-            ScoredAnswer.Write(writer, drawn.Element, Score.Of(drawn.Value), withScores);
-        }
     }
 }

@@ -106,14 +106,17 @@ public sealed class ElementDrawTests
     }
 
     [TestMethod]
-    public async Task Srandmember_OfALargeShare_ReadsTheSetAboutOnce()
+    [DataRow(3000)]
+    [DataRow(-3000)]
+    [DataRow(-30_000)]
+    public async Task Srandmember_OfALargeShare_ReadsTheSetAboutOnce(int count)
     {
         const int Members = 10_000;
         var store = new CountingStore(new SortedStore());
         await using KeyspaceRunner runner = await OpenSetAsync(store, Members, budget: 1024 * 1024);
         long rows = store.Rows;
 
-        Assert.StartsWith("*3000\r\n", runner.Run("SRANDMEMBER s 3000"));
+        Assert.StartsWith($"*{Math.Abs(count)}\r\n", runner.Run($"SRANDMEMBER s {count}"));
 
         Assert.IsLessThan(2 * Members, store.Rows - rows);
     }

@@ -111,10 +111,9 @@ internal static class VectorReads
         {
             RandomElements.Choose(call.Keyspace, key, key.Type!, wanted, (name, in _) => writer.Bulk(name));
         }
-
-        for (; wanted < 0 && key.TryDraw(VectorRecords.Vector, out ElementCursor? drawn); wanted++)
+        else
         {
-            writer.Bulk(drawn.Element);
+            RandomElements.WriteWithRepeats(call, key, key.Type!, -wanted, static (writer, name, in _) => writer.Bulk(name));
         }
 
         return Reply.Written;

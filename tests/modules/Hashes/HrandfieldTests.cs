@@ -45,6 +45,19 @@ public sealed class HrandfieldTests : HashCommandTests
     }
 
     [TestMethod]
+    public void Hrandfield_ManyWithRepeats_KeepsPairs_AndSkipsExpiredFields()
+    {
+        Given($"HSET h {string.Join(' ', Enumerable.Range(0, 600).Select(i => $"f{i} vf{i}"))}");
+        Given($"HPEXPIRE h 10 FIELDS 300 {string.Join(' ', Enumerable.Range(300, 300).Select(i => $"f{i}"))}");
+        Keyspace.Advance(1000);
+
+        (string Field, string Value)[] pairs = Pairs(Run("HRANDFIELD h -9000 WITHVALUES"));
+
+        Assert.HasCount(9000, pairs);
+        CollectionAssert.AreEquivalent(Enumerable.Range(0, 300).Select(i => ($"f{i}", $"vf{i}")).ToArray(), pairs.Distinct().ToArray());
+    }
+
+    [TestMethod]
     public void Hrandfield_Resp3_PairsFieldsWithValues()
     {
         Given("HSET h a 1");

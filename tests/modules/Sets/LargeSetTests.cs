@@ -48,13 +48,33 @@ public sealed class LargeSetTests : IAsyncDisposable
         CollectionAssert.IsSubsetOf(drawn, members);
     }
 
+    /// <summary>The smaller set is drawn from one by one, the larger in a walk.</summary>
     [TestMethod]
-    public async Task Srandmember_MoreThanWindowsAreLaid_GoesOn()
+    [DataRow(250)]
+    [DataRow(500)]
+    public async Task Srandmember_ManyWithRepeats_DrawsEvenlyAndIndependently(int size)
+    {
+        const int Draws = 10_000;
+        string[] members = await FillAsync("s", 0, size);
+
+        List<string> drawn = RespReading.Strings(_keyspace.Run($"SRANDMEMBER s -{Draws}"));
+
+        Assert.HasCount(Draws, drawn);
+        Dictionary<string, int> counts = drawn.CountBy(static member => member).ToDictionary();
+        CollectionAssert.AreEquivalent(members, counts.Keys);
+
+        // Chi-squared within five deviations, on both sides: a repeated permutation would be too even.
+        double expected = (double)Draws / size;
+        Assert.AreEqual(size, counts.Values.Sum(count => Math.Pow(count - expected, 2) / expected), 5 * Math.Sqrt(2.0 * size));
+        Assert.IsLessThan(2 * expected, drawn.Zip(drawn.Skip(1)).Count(static pair => pair.First == pair.Second));
+    }
+
+    [TestMethod]
+    public async Task Srandmember_MoreThanAReplyCanHold_IsRefused()
     {
         await FillAsync("s", 0, 500);
-        List<string> drawn = RespReading.Strings(_keyspace.Run("SRANDMEMBER s -6000"));
-        Assert.HasCount(6_000, drawn);
-        Assert.IsGreaterThan(450, drawn.Distinct().Count());
+
+        Assert.ThrowsExactly<InsufficientMemoryException>(() => _keyspace.Run($"SRANDMEMBER s -{long.MaxValue}"));
     }
 
     [TestMethod]

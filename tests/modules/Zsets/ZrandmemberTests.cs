@@ -36,6 +36,17 @@ public sealed class ZrandmemberTests : ZsetCommandTests
     }
 
     [TestMethod]
+    public void Zrandmember_ManyWithRepeats_AfterALargeTrim_AnswersSurvivorsInResp3()
+    {
+        Given($"ZADD z {string.Join(' ', Enumerable.Range(0, 3300).Select(i => $"{(i < 300 ? 1.5 : 2)} {(i < 300 ? "a" : "b")}{i:D4}"))}");
+        Expect(Resp.Integer(3000), "ZREMRANGEBYSCORE z 2 2");
+
+        string reply = Keyspace.Run3("ZRANDMEMBER z -400 WITHSCORES");
+
+        Assert.MatchesRegex(@"^\*400\r\n(\*2\r\n\$5\r\na\d{4}\r\n,1\.5\r\n){400}\z", reply);
+    }
+
+    [TestMethod]
     [DataRow("ZRANDMEMBER none", Resp.Nil)]
     [DataRow("ZRANDMEMBER none 3", "*0\r\n")]
     [DataRow("ZRANDMEMBER z 0 WITHSCORES", "*0\r\n")]
