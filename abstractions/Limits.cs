@@ -562,6 +562,9 @@ public static class Limits
     /// makes replicas refuse that, and repair the whole key.</summary>
     public const int CounterTrimQuietMilliseconds = 2000;
 
+    /// <summary>Expiry takes a quarter of one thread's time, and all of it while keys on disk are overdue by more than this.</summary>
+    public const int ExpiryLagMilliseconds = 5000;
+
     /// <summary>Past totals of counters that a node keeps, so that a blind write can reset a counter which has grown since.</summary>
     public const int CounterHistoryMax = 131_072;
 

@@ -62,7 +62,8 @@ internal sealed class QuietCollection(KeyspaceData data, JournalLog journal, Che
     private bool IsHeapSmall => data.EntryBytes <= EntryBytesMax && data.Shards.Sum(static shard => shard.Table.Count) <= EntriesMax;
 
     /// <summary>Collects if there is much, and nobody has done anything for a moment.</summary>
-    public void Look()
+    /// <param name="isBusy">Whether background work is still making garbage.</param>
+    public void Look(bool isBusy = false)
     {
         // Covers garbage that nobody reports.
         data.Room.Pace(HeapRoom.AskFrom);
@@ -97,7 +98,7 @@ internal sealed class QuietCollection(KeyspaceData data, JournalLog journal, Che
 
         (_nearPeakAt, _collectionAtShrink) = (time.GetTimestamp(), null);
         long seen = journal.End + data.Reads;
-        if (seen != _seen || data.IsAskedByPeer || !rounds.HasCaughtUp)
+        if (isBusy || seen != _seen || data.IsAskedByPeer || !rounds.HasCaughtUp)
         {
             (_seen, _seenAt, data.IsAskedByPeer) = (seen, time.GetTimestamp(), false);
         }

@@ -61,6 +61,8 @@ internal sealed class Upkeep : IDisposable
     /// <summary>Whether keys past their deadline are looked for; reading one always removes it.</summary>
     public bool ActiveExpiry { get; set; } = true;
 
+    private bool IsExpiryBehind => ActiveExpiry && _tasks.Reaper.IsBehind;
+
     /// <summary>From now on checkpoints run at once when a call waits for one.</summary>
     public void Begin() => _data.Checkpoints.Urgent += () => _ = Task.Run(CheckpointIfDueAsync);
 
@@ -72,7 +74,7 @@ internal sealed class Upkeep : IDisposable
     public async Task RunAsync()
     {
         await _flushes.RunAsync().ConfigureAwait(false);
-        await _upkeep.RunAsync().ConfigureAwait(false);
+        await RunUpkeepAsync().ConfigureAwait(false);
         await CheckpointIfDueAsync().ConfigureAwait(false);
     }
 
@@ -98,14 +100,22 @@ internal sealed class Upkeep : IDisposable
         }
     }
 
+    private async Task RunUpkeepAsync()
+    {
+        while (await _upkeep.RunAsync().ConfigureAwait(false) && IsExpiryBehind)
+        {
+            // The next round does not wait for a tick.
+        }
+    }
+
     /// <summary>Side by side: a checkpoint under load takes seconds, and what expires meanwhile must go.</summary>
     private void OnTick()
     {
-        _collection.Look();
+        _collection.Look(isBusy: IsExpiryBehind);
         SetPace();
         _growth.Look(_data.EntryBytes);
         _ = _flushes.RunAsync();
-        _ = _upkeep.RunAsync();
+        _ = RunUpkeepAsync();
         _ = CheckpointIfDueAsync();
     }
 

@@ -1,13 +1,16 @@
+using System.Text;
+using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Storage;
 using Marekvs.Modules.Hashes;
 using Marekvs.Modules.Keys;
 using Marekvs.Modules.Streams;
 using Marekvs.Modules.Zsets;
+using Marekvs.Storage.Engine.Resident;
 using Marekvs.Testing;
 
 namespace Marekvs.Storage.Engine.Tests;
 
-/// <summary>A command on a paged collection does not pay for elements that were deleted or have expired.</summary>
+/// <summary>A command does not pay for elements or keys on disk that were deleted or have expired.</summary>
 [TestClass]
 public sealed class DeletedRowsTests
 {
@@ -40,6 +43,55 @@ public sealed class DeletedRowsTests
             long before = store.Visited;
             Assert.AreEqual(reply, runner.Run(poll));
             Assert.IsLessThan(RowsMax, store.Visited - before);
+        }
+    }
+
+    [TestMethod]
+    public async Task Scan_AfterManyDeletes_SkipsEmptyPartitions()
+    {
+        using var store = new TombstoneStore();
+        await using KeyspaceRunner runner = Open(store);
+        string[] keys = [.. Enumerable.Range(0, Elements).Select(static i => $"k{i}").OrderBy(static key => KeyspaceData.PartitionOf(Encoding.ASCII.GetBytes(key)))];
+        Array.ForEach(keys, key => runner.Run($"HSET {key} f v"));
+        await runner.Keyspace.CheckpointAsync();
+        runner.Run("DEL " + string.Join(' ', keys[1..^1]));
+        await runner.Keyspace.ReloadAsync();
+        long before = store.Visited;
+
+        Assert.AreEqual(Resp.Array(Resp.Bulk("0"), Resp.Bulks(keys[0], keys[^1])), runner.Run("SCAN 0"));
+
+        Assert.IsLessThan(RowsMax, store.Visited - before);
+    }
+
+    [TestMethod]
+    public void Expiry_OfKeysWithOneDeadline_VisitsEachRowAFewTimes()
+    {
+        const int Deadline = 1000;
+        using var store = new TombstoneStore();
+        var deadlines = new StoredDeadlines();
+        Commit(Enumerable.Range(0, Elements).Select(static i => BitConverter.GetBytes(i)), static (batch, row) => batch.Put(row, []));
+
+        int found = 0;
+        while (deadlines.ReadDue(store, Deadline, atMost: 100) is [_, ..] due)
+        {
+            found += due.Count;
+            Commit(due.Select(static key => key.Name), static (batch, row) => batch.Delete(row));
+        }
+
+        Assert.AreEqual(Elements, found);
+        Assert.IsLessThan(3 * Elements, store.Visited);
+
+        void Commit(IEnumerable<byte[]> names, Action<WriteBatch, byte[]> write)
+        {
+            (WriteBatch batch, RecordWriter row) = (new(), new());
+            foreach (byte[] name in names)
+            {
+                StorageKeys.WriteDeadline(row, Deadline, partition: 0, name);
+                write(batch, row.ToArray());
+            }
+
+            store.Commit(batch);
+            deadlines.NoteCheckpoint(StoredDeadlines.FirstIn(batch));
         }
     }
 

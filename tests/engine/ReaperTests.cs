@@ -1,3 +1,4 @@
+using Marekvs.Abstractions;
 using Marekvs.Modules.Keys;
 using Marekvs.Modules.Strings;
 using Marekvs.Testing;
@@ -27,6 +28,22 @@ public sealed class ReaperTests
         await runner.Keyspace.TickAsync();
 
         Assert.AreEqual(0, runner.Keyspace.KeyCount);
+    }
+
+    /// <summary>Each lookup takes 50 µs, so one batch uses up a round.</summary>
+    [TestMethod]
+    [DataRow(100, Keys - 1000)]
+    [DataRow(Limits.ExpiryLagMilliseconds + 100, 0)]
+    public async Task Tick_SlowStore_PausesOnlyUntilKeysAreLongOverdue(int elapsed, int left)
+    {
+        await using KeyspaceRunner runner = Write();
+        await runner.Keyspace.ReloadAsync();
+        runner.Advance(elapsed);
+        ((SortedStore)runner.Store).BeforeGet = () => runner.Time.Advance(TimeSpan.FromMicroseconds(50));
+
+        await runner.Keyspace.TickAsync();
+
+        Assert.AreEqual(left, runner.Keyspace.KeyCount);
     }
 
     [TestMethod]

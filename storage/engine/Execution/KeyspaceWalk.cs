@@ -135,7 +135,7 @@ internal sealed class KeyspaceWalk(KeyspaceData data, Presence presence, KeyRead
         KeyPage? page = null;
         if (data.HasColdKeys && cursor < End)
         {
-            var request = new KeyPageRequest(space, cursor, wanted + SpareRows, NameBytes: BatchBytes);
+            KeyPageRequest request = RequestPage(space, cursor, wanted + SpareRows);
             page = pages.Find(request, data.StoreVersion) ?? (readsInline ? reader.ReadPage(request) : null);
             if (page is null)
             {
@@ -155,6 +155,34 @@ internal sealed class KeyspaceWalk(KeyspaceData data, Presence presence, KeyRead
 
         _found.Sort(static (left, right) => left.Hash.CompareTo(right.Hash));
         return null;
+    }
+
+    /// <summary>Covers as many partitions as it takes to fill the page. A key that is added to an empty one stays resident until the
+    /// store's version changes.</summary>
+    private KeyPageRequest RequestPage(int space, ulong from, int rows)
+    {
+        List<(ulong From, ulong To)> occupied = [];
+        int partition = KeyHash.PartitionOf(from);
+
+        // The first partition's keys may all lie before the cursor.
+        for (long keys = -CountIn(space, (ushort)partition); partition < Limits.Partitions && keys <= rows; partition++)
+        {
+            if (CountIn(space, (ushort)partition) is > 0 and long count)
+            {
+                keys += count;
+                (ulong low, ulong high) = (KeyHash.FirstOf(partition), KeyHash.FirstOf(partition + 1));
+                if (occupied is [.., var last] && last.To == low)
+                {
+                    occupied[^1] = (last.From, high);
+                }
+                else
+                {
+                    occupied.Add((low, high));
+                }
+            }
+        }
+
+        return new KeyPageRequest(space, from, rows, KeyHash.FirstOf(partition) - 1, BatchBytes) { Occupied = occupied };
     }
 
     /// <returns>The hash before which all resident keys were seen.</returns>

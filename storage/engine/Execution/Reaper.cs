@@ -1,3 +1,4 @@
+using Marekvs.Abstractions;
 using Marekvs.Storage.Engine.Causality;
 using Marekvs.Storage.Engine.Resident;
 
@@ -34,19 +35,33 @@ internal sealed class Reaper(
     private readonly List<(Shard Shard, KeyEntry Entry)> _kept = [];
     private long _checkpoints;
 
+    /// <summary>Whether the last round has left keys in the store that are long overdue. At a quarter of the time, clients can write
+    /// them faster than they are removed.</summary>
+    public bool IsBehind { get; private set; }
+
     /// <summary>One round over everything due, in memory and in the store.</summary>
     /// <exception cref="Abstractions.Storage.StorageException">The store failed.</exception>
     public async Task ReapDueAsync()
     {
+        bool isBehind = false;
+        try
+        {
+            isBehind = !AwaitsCheckpoint() && await RunRoundAsync().ConfigureAwait(false);
+        }
+        finally
+        {
+            IsBehind = isBehind;
+        }
+    }
+
+    /// <returns>See <see cref="IsBehind"/>.</returns>
+    private async Task<bool> RunRoundAsync()
+    {
         // Up to here every node has seen what might have prolonged a life.
         long now = context.ReapedThrough;
         long end = context.Times.ElapsedMilliseconds + RoundMilliseconds;
-        if (AwaitsCheckpoint())
-        {
-            return;
-        }
-
         bool isMoreDue;
+        long? reached;
         do
         {
             isMoreDue = false;
@@ -55,7 +70,8 @@ internal sealed class Reaper(
                 isMoreDue |= ReapQueued(shard, now);
             }
 
-            isMoreDue |= data.HasUnqueuedKeys && ReapCold(now);
+            reached = data.HasUnqueuedKeys ? ReapCold(now) : null;
+            isMoreDue |= reached is not null;
         }
         while (isMoreDue && context.Times.ElapsedMilliseconds < end);
 
@@ -79,6 +95,7 @@ internal sealed class Reaper(
         }
 
         _incomplete.Clear();
+        return now - reached > Limits.ExpiryLagMilliseconds;
     }
 
     /// <summary>What is removed from the store stays in memory until the next checkpoint, so a node that is short of memory runs one round
@@ -148,8 +165,8 @@ internal sealed class Reaper(
 
     /// <summary>Brings a batch of keys in that are due in the store, and reaps them before they can be dropped from memory
     /// again. Their rows stay until the next checkpoint, so the next batch begins behind them.</summary>
-    /// <returns>Whether there may be more.</returns>
-    private bool ReapCold(long now)
+    /// <returns>The last deadline of the batch; null if nothing was due.</returns>
+    private long? ReapCold(long now)
     {
         List<(ColdKey Key, long Deadline)> due = reader.Keys.ReadDue(now, BatchMax);
         foreach ((ColdKey key, long deadline) in due)
@@ -176,7 +193,7 @@ internal sealed class Reaper(
             kept.Release();
         }
 
-        return due.Count > 0;
+        return due.Count > 0 ? due[^1].Deadline : null;
     }
 
     /// <summary>Removes what is due of a key, or notes it for the end of the round.</summary>

@@ -31,7 +31,11 @@ internal readonly record struct ColdKey(ulong Hash, ushort Partition, byte[] Nam
 }
 
 /// <summary>A run of head rows a call needs from the store.</summary>
-internal sealed record KeyPageRequest(int Space, ulong From, int Rows, ulong Last = KeyHash.Last, long NameBytes = Abstractions.Limits.ScanBatchBytes);
+internal sealed record KeyPageRequest(int Space, ulong From, int Rows, ulong Last = KeyHash.Last, long NameBytes = Abstractions.Limits.ScanBatchBytes)
+{
+    /// <summary>The ranges of hashes that have keys, in order. A scan between them would step over all deleted rows.</summary>
+    public IReadOnlyList<(ulong From, ulong To)> Occupied { get; init; } = [(From, Last + 1)];
+}
 
 /// <summary>An element of a paged collection that may be in the store.</summary>
 internal readonly record struct ColdElement(KeyEntry Entry, Collection Elements, int Generation, byte[] Suffix);

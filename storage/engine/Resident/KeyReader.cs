@@ -58,26 +58,27 @@ internal sealed class KeyReader(KeyspaceData data, IStore store, ElementReader e
         long epoch = data.StoreVersion;
         var keys = new List<StoredKey>();
         (ulong from, ulong to) = data.Purge.FirstVisible(request.Space, request.From, request.Last + 1);
-        using IStoreScan scan = store.Scan(StorageKeys.Head(request.Space, from), StorageKeys.Head(request.Space, to));
-        ulong? end = to <= KeyHash.Last ? to : null;
-        while (scan.MoveNext())
+        foreach ((ulong low, ulong high) in request.Occupied.Where(range => Math.Max(from, range.From) < Math.Min(to, range.To)))
         {
-            ulong hash = StorageKeys.HashIn(scan.Key);
-            if ((keys.Count >= request.Rows || nameBytes >= request.NameBytes) && keys[^1].Hash != hash)
+            using IStoreScan scan = store.Scan(StorageKeys.Head(request.Space, Math.Max(from, low)), StorageKeys.Head(request.Space, Math.Min(to, high)));
+            while (scan.MoveNext())
             {
-                end = hash;
-                break;
-            }
+                ulong hash = StorageKeys.HashIn(scan.Key);
+                if ((keys.Count >= request.Rows || nameBytes >= request.NameBytes) && keys[^1].Hash != hash)
+                {
+                    return new KeyPage(request.Space, request.From, request.Rows, hash, epoch, keys);
+                }
 
-            if (Describe(hash, StorageKeys.NameIn(scan.Key).ToArray(), scan.Value) is { } key)
-            {
-                keys.Add(key);
-                nameBytes += key.Name.Length;
-                meter.Add(key.Name.Length + StoredKeyBytes);
+                if (Describe(hash, StorageKeys.NameIn(scan.Key).ToArray(), scan.Value) is { } key)
+                {
+                    keys.Add(key);
+                    nameBytes += key.Name.Length;
+                    meter.Add(key.Name.Length + StoredKeyBytes);
+                }
             }
         }
 
-        return new KeyPage(request.Space, request.From, request.Rows, end, epoch, keys);
+        return new KeyPage(request.Space, request.From, request.Rows, to <= KeyHash.Last ? to : null, epoch, keys);
     }
 
     /// <summary>Names of stored keys whose deadline has passed, oldest first.</summary>

@@ -19,7 +19,7 @@ internal sealed class StoredDeadlines
     private readonly ConcurrentQueue<(ColdKey Key, long Deadline)> _orphans = [];
     private long _orphanNameBytes;
     private long? _firstWritten;
-    private long _firstFound = Cell.NoDeadline;
+    private byte[]? _firstFound;
     private byte[] _reached = RowAt(0);
 
     /// <summary>The earliest deadline that a batch writes.</summary>
@@ -67,7 +67,7 @@ internal sealed class StoredDeadlines
         for (long bytes = 0; !isFull && scan.MoveNext(); isFull = due.Count == atMost || bytes >= Limits.BatchBytes)
         {
             bytes += scan.Key.Length;
-            _firstFound = Math.Min(_firstFound, DeadlineOf(scan.Key));
+            _firstFound ??= scan.Key.ToArray();
             due.Add((BinaryPrimitives.ReadUInt16BigEndian(scan.Key[PartitionAt..]), scan.Key[NameAt..].ToArray(), DeadlineOf(scan.Key)));
         }
 
@@ -116,8 +116,10 @@ internal sealed class StoredDeadlines
         {
             if (_firstWritten is { } written)
             {
-                _reached = RowAt(Math.Min(DeadlineOf(_reached), Math.Min(written, _firstFound)));
-                (_firstWritten, _firstFound) = (null, Cell.NoDeadline);
+                // Millions of keys can share a deadline, so the row that was found counts, not its deadline.
+                byte[] unsettled = _firstFound ?? _reached;
+                _reached = written <= DeadlineOf(unsettled) ? RowAt(written) : unsettled;
+                (_firstWritten, _firstFound) = (null, null);
             }
         }
     }
