@@ -69,7 +69,7 @@ public sealed class DeletedRowsTests
         const int Deadline = 1000;
         using var store = new TombstoneStore();
         var deadlines = new StoredDeadlines();
-        Commit(Enumerable.Range(0, Elements).Select(static i => BitConverter.GetBytes(i)), static (batch, row) => batch.Put(row, []));
+        Commit(Enumerable.Range(0, Elements).Select(static i => Encoding.ASCII.GetBytes($"k{i}")), static (batch, row) => batch.Put(row, []));
 
         int found = 0;
         while (deadlines.ReadDue(store, Deadline, atMost: 100) is [_, ..] due)

@@ -168,32 +168,40 @@ internal sealed class Reaper(
     /// <returns>The last deadline of the batch; null if nothing was due.</returns>
     private long? ReapCold(long now)
     {
-        List<(ColdKey Key, long Deadline)> due = reader.Keys.ReadDue(now, BatchMax);
-        foreach ((ColdKey key, long deadline) in due)
+        List<(ColdKey Key, long Deadline)> due = reader.Keys.ReadDue(now, BatchMax).ConvertAll(static one => (one.Key with { SkipsValue = true }, one.Deadline));
+
+        // Keys that are close in the store share the index and filter blocks of a lookup.
+        foreach ((ColdKey Key, long Deadline)[] group in due.OrderBy(static one => one.Key.Hash).Chunk(KeyPrefetcher.KeysMax))
         {
-            var kept = new CallSupplies();
-            reader.Load(key with { SkipsValue = true }, kept);
-            Shard shard = data.ShardOf(key.Partition);
-            lock (shard.Lock)
-            {
-                if (shard.Find(key.Hash, key.Name) is { } entry)
-                {
-                    if (deadline != entry.StoredAttention && deadline != entry.Attention && data.StoredDeadlines.AddOrphan(key, deadline, data.Memory.WorkingBytes))
-                    {
-                        data.Checkpoints.Ask();
-                    }
-
-                    EngineCall call = calls[shard.Index];
-                    call.Begin(Moment.At(now), default, readOnly: false, _ticket);
-                    TryReap(call, shard, entry, now);
-                    call.Notices.Tell(call.Session, hasFlushed: false);
-                }
-            }
-
-            kept.Release();
+            reader.Prefetch(Array.ConvertAll(group, static one => one.Key));
+            Array.ForEach(group, one => ReapStored(one.Key, one.Deadline, now));
         }
 
         return due.Count > 0 ? due[^1].Deadline : null;
+    }
+
+    private void ReapStored(ColdKey key, long deadline, long now)
+    {
+        var kept = new CallSupplies();
+        reader.Load(key, kept);
+        Shard shard = data.ShardOf(key.Partition);
+        lock (shard.Lock)
+        {
+            if (shard.Find(key.Hash, key.Name) is { } entry)
+            {
+                if (deadline != entry.StoredAttention && deadline != entry.Attention && data.StoredDeadlines.AddOrphan(key, deadline, data.Memory.WorkingBytes))
+                {
+                    data.Checkpoints.Ask();
+                }
+
+                EngineCall call = calls[shard.Index];
+                call.Begin(Moment.At(now), default, readOnly: false, _ticket);
+                TryReap(call, shard, entry, now);
+                call.Notices.Tell(call.Session, hasFlushed: false);
+            }
+        }
+
+        kept.Release();
     }
 
     /// <summary>Removes what is due of a key, or notes it for the end of the round.</summary>

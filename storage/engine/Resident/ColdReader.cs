@@ -125,6 +125,10 @@ internal sealed class ColdReader : IDisposable
     public Task ReadAhead(IEnumerable<byte[]> names) =>
         ReadAhead(() => _prefetcher.Load([.. names.Select(Identify)], mayEvict: true), done: null, TaskCreationOptions.None);
 
+    /// <summary>The same on the caller's thread, for at most <see cref="KeyPrefetcher.KeysMax"/> keys.</summary>
+    /// <exception cref="StorageException">The store failed.</exception>
+    public void Prefetch(ReadOnlySpan<ColdKey> keys) => _prefetcher.Load(keys, mayEvict: true);
+
     /// <summary>Writes the next part of a stream.</summary>
     /// <returns>False when that was the last.</returns>
     public Task<bool> ReadPart(ReplyStream stream, RespWriter writer)
