@@ -64,6 +64,35 @@ public sealed class DeletedRowsTests
     }
 
     [TestMethod]
+    public async Task Keys_QueuedWhileAKeyMovesToAnEmptyPartition_ListsIt()
+    {
+        using var store = new SortedStore();
+        using var release = new ManualResetEventSlim();
+        await using var runner = new KeyspaceRunner(new RunnerSettings(ReaderThreads: 1), store, new KeysModule(), new HashesModule());
+        runner.Run("HSET from f v");
+        runner.Run("HSET cold f v");
+        await runner.Keyspace.ReloadAsync();
+        runner.Run("HGET from f");
+        var isReading = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        store.BeforeGet = () =>
+        {
+            store.BeforeGet = null;
+            isReading.SetResult();
+            release.Wait();
+        };
+        Task<string> read = runner.Connect().Start("HGET cold f");
+        await isReading.Task;
+
+        Task<string> keys = runner.Connect().Start("KEYS [ft]*");
+        runner.Run("RENAME from to");
+        await runner.Keyspace.ReloadAsync();
+        release.Set();
+
+        Assert.AreEqual(Resp.Bulk("v"), await read);
+        Assert.AreEqual(Resp.Bulks("to"), await keys);
+    }
+
+    [TestMethod]
     public void Expiry_OfKeysWithOneDeadline_VisitsEachRowAFewTimes()
     {
         const int Deadline = 1000;

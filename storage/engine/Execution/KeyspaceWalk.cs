@@ -182,7 +182,7 @@ internal sealed class KeyspaceWalk(KeyspaceData data, Presence presence, KeyRead
             }
         }
 
-        return new KeyPageRequest(space, from, rows, KeyHash.FirstOf(partition) - 1, BatchBytes) { Occupied = occupied };
+        return new KeyPageRequest(space, from, rows, KeyHash.FirstOf(partition) - 1, BatchBytes) { Occupied = occupied, StoreVersion = data.StoreVersion };
     }
 
     /// <returns>The hash before which all resident keys were seen.</returns>

@@ -35,6 +35,9 @@ internal sealed record KeyPageRequest(int Space, ulong From, int Rows, ulong Las
 {
     /// <summary>The ranges of hashes that have keys, in order. A scan between them would step over all deleted rows.</summary>
     public IReadOnlyList<(ulong From, ulong To)> Occupied { get; init; } = [(From, Last + 1)];
+
+    /// <summary>The store's version when <see cref="Occupied"/> was determined. The page is outdated as soon as that is.</summary>
+    public long? StoreVersion { get; init; }
 }
 
 /// <summary>An element of a paged collection that may be in the store.</summary>

@@ -55,7 +55,7 @@ internal sealed class KeyReader(KeyspaceData data, IStore store, ElementReader e
     {
         var meter = new HeapMeter(room);
         long nameBytes = 0;
-        long epoch = data.StoreVersion;
+        long epoch = request.StoreVersion ?? data.StoreVersion;
         var keys = new List<StoredKey>();
         (ulong from, ulong to) = data.Purge.FirstVisible(request.Space, request.From, request.Last + 1);
         foreach ((ulong low, ulong high) in request.Occupied.Where(range => Math.Max(from, range.From) < Math.Min(to, range.To)))
