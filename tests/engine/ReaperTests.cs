@@ -1,6 +1,7 @@
 using Marekvs.Abstractions;
 using Marekvs.Modules.Keys;
 using Marekvs.Modules.Strings;
+using Marekvs.Storage.Engine.Resident;
 using Marekvs.Testing;
 
 namespace Marekvs.Storage.Engine.Tests;
@@ -10,6 +11,7 @@ namespace Marekvs.Storage.Engine.Tests;
 public sealed class ReaperTests
 {
     private const int Keys = 20_000;
+    private const int LongOverdue = Limits.ExpiryLagMilliseconds + 200;
 
     [TestMethod]
     [DataRow(false)]
@@ -44,6 +46,69 @@ public sealed class ReaperTests
         await runner.Keyspace.TickAsync();
 
         Assert.AreEqual(left, runner.Keyspace.KeyCount);
+    }
+
+    [TestMethod]
+    [DataRow(0)]
+    [DataRow(3)]
+    public async Task Tick_MostKeysOnDiskLongOverdue_ScansInsteadOfLookingUp(int database)
+    {
+        await using KeyspaceRunner runner = Write(database);
+        runner.Run("SET stays value");
+        runner.Run("SET later value EX 100");
+        await runner.Keyspace.ReloadAsync();
+        runner.Advance(LongOverdue);
+        long before = ((SortedStore)runner.Store).Lookups;
+
+        await runner.Keyspace.TickAsync();
+
+        Assert.IsLessThan(Keys / 8, ((SortedStore)runner.Store).Lookups - before);
+        await runner.ReopenAsync();
+        runner.Connection.Database = database;
+        Assert.AreEqual(2, runner.Keyspace.KeyCount);
+        Assert.AreEqual(Resp.Bulks("value", "value"), runner.Run("MGET stays later"));
+        Assert.HasCount(1, new StoredDeadlines().ReadDue(runner.Store, runner.Now + 100_000, atMost: 10));
+    }
+
+    [TestMethod]
+    public async Task Tick_FewKeysOnDiskLongOverdue_DoesNotScanTheOthers()
+    {
+        await using KeyspaceRunner runner = Write();
+        for (int i = 200; i < Keys; i++)
+        {
+            runner.Run($"PERSIST key:{i}");
+        }
+
+        await runner.Keyspace.ReloadAsync();
+        runner.Advance(LongOverdue);
+        long before = ((SortedStore)runner.Store).RowsRead;
+
+        await runner.Keyspace.TickAsync();
+
+        Assert.AreEqual(Keys - 200, runner.Keyspace.KeyCount);
+        Assert.IsLessThan(1000, ((SortedStore)runner.Store).RowsRead - before);
+    }
+
+    [TestMethod]
+    public async Task Tick_KeysRewrittenAndUnloadedDuringAScan_Stay()
+    {
+        await using KeyspaceRunner runner = Write();
+        await runner.Keyspace.ReloadAsync();
+        runner.Advance(LongOverdue);
+        (var store, int scans) = ((SortedStore)runner.Store, 0);
+        store.AfterScanOpened = () =>
+        {
+            // The first scan is that of the deadline rows.
+            if (++scans == 2)
+            {
+                runner.Run("MSET " + string.Join(' ', Enumerable.Range(0, Keys).Select(static i => $"key:{i} new")));
+                runner.Keyspace.ReloadAsync().GetAwaiter().GetResult();
+            }
+        };
+
+        await runner.Keyspace.TickAsync();
+
+        Assert.AreEqual(Keys, runner.Keyspace.KeyCount);
     }
 
     [TestMethod]
@@ -101,9 +166,10 @@ public sealed class ReaperTests
         Assert.IsLessThan(Keys, bytes);
     }
 
-    private static KeyspaceRunner Write()
+    private static KeyspaceRunner Write(int database = 0)
     {
         var runner = new KeyspaceRunner(new StringsModule(), new KeysModule());
+        runner.Connection.Database = database;
         for (int i = 0; i < Keys; i++)
         {
             runner.Run($"SET key:{i} value PX {(i % 100) + 1}");

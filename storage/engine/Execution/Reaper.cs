@@ -1,4 +1,5 @@
 using Marekvs.Abstractions;
+using Marekvs.Abstractions.Records;
 using Marekvs.Storage.Engine.Causality;
 using Marekvs.Storage.Engine.Resident;
 
@@ -34,6 +35,9 @@ internal sealed class Reaper(
     private readonly List<(Shard Shard, KeyEntry Entry)> _incomplete = [];
     private readonly List<(Shard Shard, KeyEntry Entry)> _kept = [];
     private long _checkpoints;
+
+    // While it does, only a few deadline rows are read between scans, for other databases and for elements.
+    private bool _scanPays;
 
     /// <summary>Whether the last round has left keys in the store that are long overdue. At a quarter of the time, clients can write
     /// them faster than they are removed.</summary>
@@ -168,7 +172,7 @@ internal sealed class Reaper(
     /// <returns>The last deadline of the batch; null if nothing was due.</returns>
     private long? ReapCold(long now)
     {
-        List<(ColdKey Key, long Deadline)> due = reader.Keys.ReadDue(now, BatchMax).ConvertAll(static one => (one.Key with { SkipsValue = true }, one.Deadline));
+        List<(ColdKey Key, long Deadline)> due = reader.Keys.ReadDue(now, _scanPays ? KeyPrefetcher.KeysMax : BatchMax).ConvertAll(static one => (one.Key with { SkipsValue = true }, one.Deadline));
 
         // Keys that are close in the store share the index and filter blocks of a lookup.
         foreach ((ColdKey Key, long Deadline)[] group in due.OrderBy(static one => one.Key.Hash).Chunk(KeyPrefetcher.KeysMax))
@@ -177,31 +181,40 @@ internal sealed class Reaper(
             Array.ForEach(group, one => ReapStored(one.Key, one.Deadline, now));
         }
 
+        _scanPays = due is [.., var last] && now - last.Deadline > Limits.ExpiryLagMilliseconds &&
+            reader.Expired.Run(StoredName.SpaceOf(last.Key.Name), now, key => ReapStored(key, deadline: null, now));
         return due.Count > 0 ? due[^1].Deadline : null;
     }
 
-    private void ReapStored(ColdKey key, long deadline, long now)
+    /// <param name="key">The key.</param>
+    /// <param name="deadline">That of the deadline row which named it, if one did.</param>
+    /// <param name="now">Unix milliseconds.</param>
+    /// <returns>Whether this has removed the key.</returns>
+    private bool ReapStored(ColdKey key, long? deadline, long now)
     {
         var kept = new CallSupplies();
+        bool isRemoved = false;
         reader.Load(key, kept);
         Shard shard = data.ShardOf(key.Partition);
         lock (shard.Lock)
         {
             if (shard.Find(key.Hash, key.Name) is { } entry)
             {
-                if (deadline != entry.StoredAttention && deadline != entry.Attention && data.StoredDeadlines.AddOrphan(key, deadline, data.Memory.WorkingBytes))
+                if (deadline is { } listed && listed != entry.StoredAttention && listed != entry.Attention &&
+                    data.StoredDeadlines.AddOrphan(key, listed, data.Memory.WorkingBytes))
                 {
                     data.Checkpoints.Ask();
                 }
 
                 EngineCall call = calls[shard.Index];
                 call.Begin(Moment.At(now), default, readOnly: false, _ticket);
-                TryReap(call, shard, entry, now);
+                isRemoved = entry.HasContent && TryReap(call, shard, entry, now) && !entry.HasContent;
                 call.Notices.Tell(call.Session, hasFlushed: false);
             }
         }
 
         kept.Release();
+        return isRemoved;
     }
 
     /// <summary>Removes what is due of a key, or notes it for the end of the round.</summary>

@@ -41,6 +41,7 @@ internal sealed class ColdReader : IDisposable
         _elements = new ElementReader(store, data.Room);
         Keys = new KeyReader(data, store, _elements);
         _prefetcher = new KeyPrefetcher(data, store, Keys);
+        Expired = new ExpiredKeyScan(data, store, Keys);
         Streams = new ReplyStreams(store, _elements, data.Room);
         _logger = logger;
         _threadCount = isInline ? 0 : threads;
@@ -50,6 +51,8 @@ internal sealed class ColdReader : IDisposable
     public KeyReader Keys { get; }
 
     public ElementReader Elements => _elements;
+
+    public ExpiredKeyScan Expired { get; }
 
     public ReplyStreams Streams { get; }
 
