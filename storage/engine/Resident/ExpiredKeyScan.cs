@@ -28,7 +28,7 @@ internal sealed class ExpiredKeyScan(KeyspaceData data, IStore store, KeyReader 
 
         (long cost, long saved) = (0, 0);
         using IStoreScan scan = store.ScanOnce(StorageKeys.Head(space, _cursor), StorageKeys.Head(space, KeyHash.Last + 1));
-        for (; cost < Math.Min(ScanCostMax, SampleCost + saved); cost += 1 + (scan.Value.Length / RowBytes))
+        while (cost < Math.Min(ScanCostMax, SampleCost + saved))
         {
             if (!scan.MoveNext())
             {
@@ -36,6 +36,8 @@ internal sealed class ExpiredKeyScan(KeyspaceData data, IStore store, KeyReader 
                 break;
             }
 
+            int size = (scan.Key.Length + scan.Value.Length) / RowBytes;
+            cost += 1 + size;
             _cursor = StorageKeys.HashIn(scan.Key);
             if (HeadRow.Read(scan.Value) is { TypeOrder: not null } head && head.Deadline <= now)
             {
@@ -45,7 +47,7 @@ internal sealed class ExpiredKeyScan(KeyspaceData data, IStore store, KeyReader 
                     break;
                 }
 
-                saved += remove(key) ? LookupCost : 0;
+                saved += remove(key) ? LookupCost + size : 0;
             }
         }
 
