@@ -98,25 +98,24 @@ public sealed class DeletedRowsTests
         const int Deadline = 1000;
         using var store = new TombstoneStore();
         var deadlines = new StoredDeadlines();
-        Commit(Enumerable.Range(0, Elements).Select(static i => Encoding.ASCII.GetBytes($"k{i}")), static (batch, row) => batch.Put(row, []));
+        Commit(Enumerable.Range(0, Elements).Select(static i => Encoding.ASCII.GetBytes($"k{i}")), Cell.NoDeadline, Deadline);
 
         int found = 0;
         while (deadlines.ReadDue(store, Deadline, atMost: 100) is [_, ..] due)
         {
             found += due.Count;
-            Commit(due.Select(static key => key.Name), static (batch, row) => batch.Delete(row));
+            Commit(due.Select(static row => row.Name.ToArray()), Deadline, Cell.NoDeadline);
         }
 
         Assert.AreEqual(Elements, found);
         Assert.IsLessThan(3 * Elements, store.Visited);
 
-        void Commit(IEnumerable<byte[]> names, Action<WriteBatch, byte[]> write)
+        void Commit(IEnumerable<byte[]> names, long from, long to)
         {
             (WriteBatch batch, RecordWriter row) = (new(), new());
             foreach (byte[] name in names)
             {
-                StorageKeys.WriteDeadline(row, Deadline, partition: 0, name);
-                write(batch, row.ToArray());
+                DeadlineRow.Move(batch, row, partition: 0, name, from, to);
             }
 
             store.Commit(batch);

@@ -1,4 +1,5 @@
 using Marekvs.Abstractions;
+using Marekvs.Abstractions.Storage;
 using Marekvs.Modules.Keys;
 using Marekvs.Modules.Strings;
 using Marekvs.Storage.Engine.Resident;
@@ -90,6 +91,27 @@ public sealed class ReaperTests
     }
 
     [TestMethod]
+    public async Task Tick_LongNamesLongOverdue_ScansFewAtATime()
+    {
+        await using var runner = new KeyspaceRunner(new StringsModule());
+        for (int i = 0; i < 1000; i++)
+        {
+            runner.Run($"SET {new string('n', 20_000)}{i} value PX 100");
+        }
+
+        await runner.Keyspace.ReloadAsync();
+        runner.Advance(LongOverdue);
+        var store = (SortedStore)runner.Store;
+        (long before, long most) = (store.RowsRead, 0);
+        store.AfterScanOpened = () => (before, most) = (store.RowsRead, Math.Max(most, store.RowsRead - before));
+
+        await runner.Keyspace.TickAsync();
+
+        Assert.AreEqual(0, runner.Keyspace.KeyCount);
+        Assert.IsLessThan(150, Math.Max(most, store.RowsRead - before));
+    }
+
+    [TestMethod]
     public async Task Tick_KeysRewrittenAndUnloadedDuringAScan_Stay()
     {
         await using KeyspaceRunner runner = Write();
@@ -109,6 +131,41 @@ public sealed class ReaperTests
         await runner.Keyspace.TickAsync();
 
         Assert.AreEqual(Keys, runner.Keyspace.KeyCount);
+    }
+
+    [TestMethod]
+    [DataRow(false, "STRLEN", 0)]
+    [DataRow(true, "STRLEN", 0)]
+    [DataRow(false, "PERSIST", 1)]
+    [DataRow(true, "PERSIST", 1)]
+    public async Task Tick_LongNameOnDisk_LeavesNoDeadlineRow(bool hasOlderRow, string command, int left)
+    {
+        await using var runner = new KeyspaceRunner(new StringsModule(), new KeysModule());
+        string name = new('n', 300);
+        runner.Run($"SET {name} value PX 100");
+        runner.Run("SET later value EX 100");
+        await runner.Keyspace.ReloadAsync();
+        if (hasOlderRow)
+        {
+            DeadlineRow row = DueRows().Single();
+            var batch = new WriteBatch();
+            batch.Delete(row.Key);
+            batch.Put([.. row.Key[..^(name.Length + sizeof(ulong))], .. row.Name], default);
+            runner.Store.Commit(batch);
+        }
+
+        runner.Run($"{command} {name}");
+        runner.Advance(100);
+        for (int round = 0; round < 3; round++)
+        {
+            await runner.Keyspace.ReloadAsync();
+            await runner.Keyspace.TickAsync();
+        }
+
+        Assert.AreEqual(1 + left, runner.Keyspace.KeyCount);
+        Assert.IsEmpty(DueRows());
+
+        List<DeadlineRow> DueRows() => new StoredDeadlines().ReadDue(runner.Store, runner.Now + 100, atMost: 10);
     }
 
     [TestMethod]

@@ -52,14 +52,27 @@ public sealed class StoredDeadlinesTests : IDisposable
         Assert.AreEqual("new", Due(50));
     }
 
+    [TestMethod]
+    [DataRow(256, "14000000000000000A0007", "")]
+    [DataRow(257, "14000000000000000A0007B9F5AEC5F153D0CB", "01")]
+    public void Row_ByLengthOfName_HasItsFormat(int length, string prefix, string value)
+    {
+        string name = new('n', length);
+        Checkpoint((10, name));
+
+        byte[]? row = _store.Get([.. Convert.FromHexString(prefix), .. Encoding.ASCII.GetBytes(name)]);
+
+        CollectionAssert.AreEqual(Convert.FromHexString(value), row);
+        Assert.AreEqual(name, Due(10));
+    }
+
     private static WriteBatch Rows(params (long Deadline, string Name)[] keys)
     {
         var batch = new WriteBatch();
         var row = new RecordWriter();
         foreach ((long deadline, string name) in keys)
         {
-            StorageKeys.WriteDeadline(row, deadline, partition: 7, Encoding.ASCII.GetBytes(name));
-            batch.Put(row.Written, default);
+            DeadlineRow.Move(batch, row, partition: 7, Encoding.ASCII.GetBytes(name), Cell.NoDeadline, deadline);
         }
 
         return batch;

@@ -75,7 +75,7 @@ internal sealed class Checkpointer
         try
         {
             _resets.Sweep();
-            _data.StoredDeadlines.DeleteOrphans(_batch, _key);
+            _data.StoredDeadlines.DeleteOrphans(_batch);
             if (atOnce is null)
             {
                 TakeChanges(inParts: true, cancellation);

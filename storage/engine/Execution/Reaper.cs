@@ -172,25 +172,25 @@ internal sealed class Reaper(
     /// <returns>The last deadline of the batch; null if nothing was due.</returns>
     private long? ReapCold(long now)
     {
-        List<(ColdKey Key, long Deadline)> due = reader.Keys.ReadDue(now, _scanPays ? KeyPrefetcher.KeysMax : BatchMax).ConvertAll(static one => (one.Key with { SkipsValue = true }, one.Deadline));
+        List<(ColdKey Key, DeadlineRow Row)> due = reader.Keys.ReadDue(now, _scanPays ? KeyPrefetcher.KeysMax : BatchMax);
 
         // Keys that are close in the store share the index and filter blocks of a lookup.
-        foreach ((ColdKey Key, long Deadline)[] group in due.OrderBy(static one => one.Key.Hash).Chunk(KeyPrefetcher.KeysMax))
+        foreach ((ColdKey Key, DeadlineRow Row)[] group in due.OrderBy(static one => one.Key.Hash).Chunk(KeyPrefetcher.KeysMax))
         {
             reader.Prefetch(Array.ConvertAll(group, static one => one.Key));
-            Array.ForEach(group, one => ReapStored(one.Key, one.Deadline, now));
+            Array.ForEach(group, one => ReapStored(one.Key, one.Row, now));
         }
 
-        _scanPays = due is [.., var last] && now - last.Deadline > Limits.ExpiryLagMilliseconds &&
-            reader.Expired.Run(StoredName.SpaceOf(last.Key.Name), now, key => ReapStored(key, deadline: null, now));
-        return due.Count > 0 ? due[^1].Deadline : null;
+        _scanPays = due is [.., var last] && now - last.Row.Deadline > Limits.ExpiryLagMilliseconds &&
+            reader.Expired.Run(StoredName.SpaceOf(last.Key.Name), now, key => ReapStored(key, row: null, now));
+        return due.Count > 0 ? due[^1].Row.Deadline : null;
     }
 
     /// <param name="key">The key.</param>
-    /// <param name="deadline">That of the deadline row which named it, if one did.</param>
+    /// <param name="row">The row that named it, if one did.</param>
     /// <param name="now">Unix milliseconds.</param>
     /// <returns>Whether this has removed the key.</returns>
-    private bool ReapStored(ColdKey key, long? deadline, long now)
+    private bool ReapStored(ColdKey key, DeadlineRow? row, long now)
     {
         var kept = new CallSupplies();
         bool isRemoved = false;
@@ -200,8 +200,8 @@ internal sealed class Reaper(
         {
             if (shard.Find(key.Hash, key.Name) is { } entry)
             {
-                if (deadline is { } listed && listed != entry.StoredAttention && listed != entry.Attention &&
-                    data.StoredDeadlines.AddOrphan(key, listed, data.Memory.WorkingBytes))
+                if (row is { } listed && listed.Deadline != entry.StoredAttention && listed.Deadline != entry.Attention &&
+                    data.StoredDeadlines.AddOrphan(listed, data.Memory.WorkingBytes))
                 {
                     data.Checkpoints.Ask();
                 }

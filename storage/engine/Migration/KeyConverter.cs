@@ -135,7 +135,7 @@ internal sealed class KeyConverter(KeyspaceData data, WriteBatch batch)
         {
             slice.Keys++;
             slice.KeysWithDeadline += deadline == Cell.NoDeadline ? 0 : 1;
-            WriteDeadline(Math.Min(head.Deadline, _nextDeadline));
+            DeadlineRow.Move(batch, _key, Partition, Name, Cell.NoDeadline, Math.Min(head.Deadline, _nextDeadline));
         }
     }
 
@@ -242,15 +242,6 @@ internal sealed class KeyConverter(KeyspaceData data, WriteBatch batch)
         _objectId = _objectId != 0 ? _objectId : data.Objects.Next(Partition);
         StorageKeys.WriteElement(_key, StoredName.SpaceOf(Name), _objectId, suffix);
         batch.Put(_key.Written, row);
-    }
-
-    private void WriteDeadline(long deadline)
-    {
-        if (deadline != Cell.NoDeadline)
-        {
-            StorageKeys.WriteDeadline(_key, deadline, Partition, Name);
-            batch.Put(_key.Written, default);
-        }
     }
 
     private ReadOnlySpan<byte> Encode(scoped in RecordState state)

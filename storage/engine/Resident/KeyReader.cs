@@ -85,8 +85,8 @@ internal sealed class KeyReader(KeyspaceData data, IStore store, ElementReader e
     /// <param name="now">Unix milliseconds.</param>
     /// <param name="atMost">How many.</param>
     /// <exception cref="StorageException">The store failed.</exception>
-    public List<(ColdKey Key, long Deadline)> ReadDue(long now, int atMost) => data.StoredDeadlines.ReadDue(store, now, atMost)
-        .ConvertAll(key => (new ColdKey(data.HashOf(key.Name), key.Partition, key.Name), key.Deadline));
+    public List<(ColdKey Key, DeadlineRow Row)> ReadDue(long now, int atMost) => data.StoredDeadlines.ReadDue(store, now, atMost)
+        .ConvertAll(row => (new ColdKey(data.HashOf(row.Name), row.Partition, row.Name.ToArray()) { SkipsValue = true }, row));
 
     /// <summary>See <see cref="PartitionPass.Read"/>.</summary>
     public IEnumerable<PassedKey> Pass(ushort partition, Func<byte[], bool>? isWanted = null, bool withBlank = false) =>

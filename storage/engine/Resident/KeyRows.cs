@@ -27,7 +27,7 @@ internal sealed class KeyRows(KeyTypeCatalog types, int bundledMax, WriteBatch b
     /// <returns>Whether it has a large value now.</returns>
     public bool WriteKey(KeyEntry entry, SavedValues? saved)
     {
-        MoveDeadline(entry.Partition, entry.Name, entry.StoredAttention, entry.HasContent ? entry.Attention : Cell.NoDeadline);
+        DeadlineRow.Move(batch, _key, entry.Partition, entry.Name, entry.StoredAttention, entry.HasContent ? entry.Attention : Cell.NoDeadline);
         var head = new HeadRow { TypeOrder = types.TypeOf(entry)?.Order, Deadline = entry.Deadline, Value = Encode(saved?.Record ?? entry.Value, _value) };
         if (saved is not null)
         {
@@ -58,7 +58,7 @@ internal sealed class KeyRows(KeyTypeCatalog types, int bundledMax, WriteBatch b
     {
         ReadOnlySpan<byte> name = KeyBlock.NameIn(block);
         scoped var head = new HeadRow { TypeOrder = KeyBlock.TypeIn(block), Deadline = KeyBlock.DeadlineIn(block) };
-        MoveDeadline(KeyHash.PartitionOf(hash), name, KeyBlock.StoredDeadlineIn(block), head.Deadline);
+        DeadlineRow.Move(batch, _key, KeyHash.PartitionOf(hash), name, KeyBlock.StoredDeadlineIn(block), head.Deadline);
         if (KeyBlock.HasElements(block))
         {
             head.Bundle = KeyBlock.BundleIn(block, out RecordState register);
@@ -185,21 +185,6 @@ internal sealed class KeyRows(KeyTypeCatalog types, int bundledMax, WriteBatch b
         else
         {
             batch.Put(_key.Written, cell);
-        }
-    }
-
-    private void MoveDeadline(ushort partition, ReadOnlySpan<byte> name, long from, long to)
-    {
-        if (from != Cell.NoDeadline && from != to)
-        {
-            StorageKeys.WriteDeadline(_key, from, partition, name);
-            batch.Delete(_key.Written);
-        }
-
-        if (to != Cell.NoDeadline && from != to)
-        {
-            StorageKeys.WriteDeadline(_key, to, partition, name);
-            batch.Put(_key.Written, default);
         }
     }
 }

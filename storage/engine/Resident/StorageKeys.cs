@@ -14,7 +14,7 @@ namespace Marekvs.Storage.Engine.Resident;
 ///                                                  the suffix is a tag and a name, see ElementSuffix
 /// 0x12 space u16 | hash u64 | key                  a value (a Cell) that is too large for its head row
 /// 0x13 space u16 | partition u16                   key counts and digest, see SliceRows
-/// 0x14 deadline u64 | partition u16 | key          the earliest deadline of a key and its elements; empty value
+/// 0x14 deadline u64 | partition u16 | key          the earliest deadline of a key and its elements, see DeadlineRow
 /// 0x15 partition u16 | klen varint | key | suffix  marks a record that holds tombstones, see TombstoneRow
 /// 0x16 letter                                      'o': ObjectIds; 'm': the cursor of an unfinished migration
 /// 0x17 space u16 | hash u64 | object ID u64 | index u32      a page of a large payload, see StoredValue; the hash is its PagedValue.Home
@@ -187,15 +187,6 @@ internal static class StorageKeys
 
     /// <summary>The suffix of the element in the derived record of its deadline.</summary>
     public static ReadOnlySpan<byte> ElementIn(ReadOnlySpan<byte> derived) => derived[ElementDeadlinePrefix..];
-
-    public static void WriteDeadline(RecordWriter writer, long deadline, ushort partition, ReadOnlySpan<byte> name)
-    {
-        writer.Clear();
-        writer.WriteByte(DeadlineSpace);
-        BinaryPrimitives.WriteUInt64BigEndian(writer.Reserve(8), (ulong)deadline);
-        BinaryPrimitives.WriteUInt16BigEndian(writer.Reserve(2), partition);
-        writer.WriteBytes(name);
-    }
 
     private static byte[] Row(byte table, int space, ulong number, ReadOnlySpan<byte> rest)
     {

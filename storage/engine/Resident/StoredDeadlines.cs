@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using System.Collections.Concurrent;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Crdt;
@@ -12,15 +11,12 @@ namespace Marekvs.Storage.Engine.Resident;
 /// row that this wrote, or that was found since the one before and may still be there.</remarks>
 internal sealed class StoredDeadlines
 {
-    private const int PartitionAt = 1 + sizeof(long);
-    private const int NameAt = PartitionAt + sizeof(ushort);
-
     private readonly Lock _lock = new();
-    private readonly ConcurrentQueue<(ColdKey Key, long Deadline)> _orphans = [];
-    private long _orphanNameBytes;
+    private readonly ConcurrentQueue<byte[]> _orphans = [];
+    private long _orphanBytes;
     private long? _firstWritten;
     private byte[]? _firstFound;
-    private byte[] _reached = RowAt(0);
+    private byte[] _reached = DeadlineRow.FirstAt(0);
 
     /// <summary>The earliest deadline that a batch writes.</summary>
     public static long FirstIn(WriteBatch batch)
@@ -30,7 +26,7 @@ internal sealed class StoredDeadlines
         {
             if (row is { Operation: BatchOperation.Put, Key: [StorageKeys.DeadlineSpace, ..] })
             {
-                first = Math.Min(first, DeadlineOf(row.Key));
+                first = Math.Min(first, DeadlineRow.DeadlineIn(row.Key));
             }
         }
 
@@ -52,11 +48,11 @@ internal sealed class StoredDeadlines
     /// <param name="now">Unix milliseconds.</param>
     /// <param name="atMost">How many; fewer if their names are long.</param>
     /// <exception cref="StorageException">The store failed.</exception>
-    public List<(ushort Partition, byte[] Name, long Deadline)> ReadDue(IStore store, long now, int atMost)
+    public List<DeadlineRow> ReadDue(IStore store, long now, int atMost)
     {
         GoBack();
-        List<(ushort Partition, byte[] Name, long Deadline)> due = [];
-        byte[] to = RowAt(now + 1);
+        List<DeadlineRow> due = [];
+        byte[] to = DeadlineRow.FirstAt(now + 1);
         if (to.AsSpan().SequenceCompareTo(_reached) <= 0)
         {
             return due;
@@ -67,8 +63,8 @@ internal sealed class StoredDeadlines
         for (long bytes = 0; !isFull && scan.MoveNext(); isFull = due.Count == atMost || bytes >= Limits.BatchBytes)
         {
             bytes += scan.Key.Length;
-            _firstFound ??= scan.Key.ToArray();
-            due.Add((BinaryPrimitives.ReadUInt16BigEndian(scan.Key[PartitionAt..]), scan.Key[NameAt..].ToArray(), DeadlineOf(scan.Key)));
+            due.Add(DeadlineRow.Read(scan));
+            _firstFound ??= due[0].Key;
         }
 
         _reached = isFull ? [.. scan.Key, 0] : to;
@@ -77,37 +73,26 @@ internal sealed class StoredDeadlines
 
     /// <summary>Notes a row that its key knows nothing of, as a flush leaves them.</summary>
     /// <returns>Whether so many wait that a checkpoint is due. Those beyond are found again after it.</returns>
-    public bool AddOrphan(ColdKey key, long deadline, long nameBytesMax)
+    public bool AddOrphan(DeadlineRow row, long bytesMax)
     {
         const int OrphansMax = 50_000;
-        bool isFull = _orphans.Count >= OrphansMax || Volatile.Read(ref _orphanNameBytes) >= nameBytesMax;
+        bool isFull = _orphans.Count >= OrphansMax || Volatile.Read(ref _orphanBytes) >= bytesMax;
         if (!isFull)
         {
-            Interlocked.Add(ref _orphanNameBytes, key.Name.Length);
-            _orphans.Enqueue((key, deadline));
+            Interlocked.Add(ref _orphanBytes, row.Key.Length);
+            _orphans.Enqueue(row.Key);
         }
 
         return isFull;
     }
 
-    public void DeleteOrphans(WriteBatch batch, RecordWriter row)
+    public void DeleteOrphans(WriteBatch batch)
     {
-        for (int left = _orphans.Count; left > 0 && _orphans.TryDequeue(out (ColdKey Key, long Deadline) orphan); left--)
+        for (int left = _orphans.Count; left > 0 && _orphans.TryDequeue(out byte[]? orphan); left--)
         {
-            Interlocked.Add(ref _orphanNameBytes, -orphan.Key.Name.Length);
-            StorageKeys.WriteDeadline(row, orphan.Deadline, orphan.Key.Partition, orphan.Key.Name);
-            batch.Delete(row.Written);
+            Interlocked.Add(ref _orphanBytes, -orphan.Length);
+            batch.Delete(orphan);
         }
-    }
-
-    private static long DeadlineOf(ReadOnlySpan<byte> row) => BinaryPrimitives.ReadInt64BigEndian(row[1..]);
-
-    private static byte[] RowAt(long deadline)
-    {
-        byte[] row = new byte[PartitionAt];
-        row[0] = StorageKeys.DeadlineSpace;
-        BinaryPrimitives.WriteInt64BigEndian(row.AsSpan(1), Math.Max(deadline, 0));
-        return row;
     }
 
     private void GoBack()
@@ -118,7 +103,7 @@ internal sealed class StoredDeadlines
             {
                 // Millions of keys can share a deadline, so the row that was found counts, not its deadline.
                 byte[] unsettled = _firstFound ?? _reached;
-                _reached = written <= DeadlineOf(unsettled) ? RowAt(written) : unsettled;
+                _reached = written <= DeadlineRow.DeadlineIn(unsettled) ? DeadlineRow.FirstAt(written) : unsettled;
                 (_firstWritten, _firstFound) = (null, null);
             }
         }
