@@ -49,7 +49,7 @@ internal sealed class ReadThrough : IPeerProtocol
         _replicas = new ReplicaChoice(options, Table);
         Table.LargeKeys = _large = new LargeKeyHints(options, Table, _replicas, outbox);
         Fences = new DistributedLocks(replica, options, outbox, Locks, Table.Forwarded, barrier, _peers);
-        var strays = new StrayCopies(replica, options, partitions, background);
+        var strays = new StrayCopies(replica, options, Table, partitions, background);
         Holder = new LeaseHolder(replica, options, outbox, Table, partitions, barrier, strays, _replicas, _large, wake);
         Grantor = new LeaseGrantor(replica, options, outbox, seed, barrier, _peers, Fences, Locks.Permits, wake);
         Fences.HasUnpushed = Grantor.HasUnpushed;

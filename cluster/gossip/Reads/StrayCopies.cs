@@ -7,9 +7,12 @@ namespace Marekvs.Cluster.Gossip.Reads;
 
 /// <summary>Finds copies that nobody remembers: they are left by a restart, the drop of a partition in use, or a full lease table.</summary>
 /// <remarks>However few they are, the store may have to pass over the removed rows of all that was dropped.</remarks>
-internal sealed class StrayCopies(IReplica replica, ReadOptions options, PartitionKeeper partitions, BackgroundReader background)
+internal sealed class StrayCopies(IReplica replica, ReadOptions options, LeaseTable table, PartitionKeeper partitions, BackgroundReader background)
 {
     private const int PageBytes = 64 * 1024;
+
+    /// <summary>How much faster the sweep goes while there are more copies than the table tracks, so that some must be strays.</summary>
+    private const int SpeedUp = 16;
 
     private readonly Queue<KeyName> _found = new();
     private IEnumerator<KeyName>? _rest;
@@ -41,9 +44,10 @@ internal sealed class StrayCopies(IReplica replica, ReadOptions options, Partiti
 
         _listAt = now + options.SweepMilliseconds;
         List<ushort> due = [];
-        for (int i = 0; i < options.SweepPartitions; i++, _next = (ushort)((_next + 1) % Limits.Partitions))
+        int count = Math.Min(Limits.Partitions, options.SweepPartitions * (PartitionSet.All.Members.Sum(CopiesIn) > table.Count ? SpeedUp : 1));
+        for (int i = 0; i < count; i++, _next = (ushort)((_next + 1) % Limits.Partitions))
         {
-            if (replica.Holdings.KeysIn(_next) > 0 && partitions.HasCopies(_next))
+            if (CopiesIn(_next) > 0)
             {
                 due.Add(_next);
             }
@@ -51,6 +55,8 @@ internal sealed class StrayCopies(IReplica replica, ReadOptions options, Partiti
 
         return due.Count == 0 ? null : due.SelectMany(replica.Copies.EnumerateCopies, static (partition, name) => new KeyName(partition, name)).GetEnumerator();
     }
+
+    private long CopiesIn(ushort partition) => replica.Holdings.KeysIn(partition) is > 0 and var keys && partitions.HasCopies(partition) ? keys : 0;
 
     private void ReadPage(IEnumerator<KeyName> keys)
     {

@@ -36,4 +36,19 @@ public sealed class StrayCopyTests
         sites.Advance(11_000);
         Assert.AreEqual(0, sites.Copier.Copies);
     }
+
+    [TestMethod]
+    public async Task Copies_InAnyPartition_GoWithinTwoMinutes()
+    {
+        await using var sites = new Sites();
+        sites.Follow(1, 3);
+        sites.Advance(1500);
+        sites.Run("MSET " + string.Join(' ', Enumerable.Range(0, Keys).Select(i => $"key{i} v")));
+        sites.Follow(1, 2);
+        sites.Advance(4000);
+        Assert.AreEqual(Keys, sites.Copier.Copies);
+
+        sites.Advance(116_000);
+        Assert.AreEqual(0, sites.Copier.Copies);
+    }
 }

@@ -24,7 +24,7 @@ public sealed class StoredCopyTests : IDisposable
         _node = _story.Client(3).Node;
         ((ReplicaProxy)_replica).Parts = (_node.Replica, _copies);
         _table = new LeaseTable(_options, seed: 1, new LockTable(_copies, _options, static () => { }), static () => { });
-        var strays = new StrayCopies(_replica, _options, _node.Keeper, _node.Reader.Read);
+        var strays = new StrayCopies(_replica, _options, _table, _node.Keeper, _node.Reader.Read);
         _keeper = new CopyKeeper(_replica, _options, _table, _node.Keeper, strays, static () => { });
     }
 
