@@ -6,8 +6,7 @@ namespace Marekvs.Cluster.Gossip.Reads;
 /// </summary>
 internal sealed class ChangedRecords
 {
-    private readonly int _recordsMax;
-    private readonly long _bytesMax;
+    private readonly ReadOptions _options;
     private readonly Dictionary<byte[], ChangedCopy> _keys;
     private readonly Dictionary<byte[], ChangedCopy>.AlternateLookup<ReadOnlySpan<byte>> _lookup;
     private readonly Dictionary<ushort, List<ChangedCopy>> _partitions = [];
@@ -15,9 +14,9 @@ internal sealed class ChangedRecords
     private int _records;
     private long _bytes;
 
-    public ChangedRecords(int recordsMax, long bytesMax)
+    public ChangedRecords(ReadOptions options)
     {
-        (_recordsMax, _bytesMax) = (recordsMax, bytesMax);
+        _options = options;
 
         // Only names of keys that were leased get here, which have been chosen by a member of the cluster.
         _keys = new Dictionary<byte[], ChangedCopy>(new NameComparer(seed: 0));
@@ -52,7 +51,7 @@ internal sealed class ChangedRecords
             _bytes += record.Length;
         }
 
-        return _records <= _recordsMax && _bytes <= _bytesMax;
+        return _records <= _options.ChangesMax && _bytes <= _options.ChangesBytesMax;
     }
 
     public bool Has(ushort partition) => _partitions.ContainsKey(partition);

@@ -20,7 +20,7 @@ internal sealed class Subscriber(
     private readonly List<ServedFetch> _loading = [];
     private readonly Queue<ServedFetch> _served = new();
     private readonly List<ServedFetch> _coming = [];
-    private readonly ChangedRecords _changes = new(options.ChangesMax, options.ChangesBytesMax);
+    private readonly ChangedRecords _changes = new(options);
     private readonly Queue<(ulong Number, int Bytes, ServedFetch? Fetch)> _underWay = new();
     private readonly RecordWriter _message = new();
     private readonly RecordWriter _chunk = new();
