@@ -60,6 +60,10 @@ public sealed class HeapRoom
     /// callers hold.</summary>
     public Action<long>? Pacer { get; set; }
 
+    /// <summary>Called with the missing bytes before a refusal. It may free cached data, and returns whether it has. Its callers hold
+    /// any locks, so it must not wait for one without a timeout.</summary>
+    public Func<long, bool>? Reclaimer { get; set; }
+
     /// <summary>Starts a full collection that does not stop other threads.</summary>
     public Action CollectInBackground { get; init; } = static () => GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: false);
 
@@ -153,20 +157,29 @@ public sealed class HeapRoom
                 return true;
             }
 
-            bool hasGarbage = used - Volatile.Read(ref _usedThen) >= _kept / 2 ||
-                _time.GetElapsedTime(_collectedAt) >= Rest;
-            if (most < 0 || !hasGarbage)
+            if (most < 0)
             {
                 return false;
             }
 
-            _collect();
-            used = _used();
-            Volatile.Write(ref _usedThen, used);
-            _collectedAt = _time.GetTimestamp();
+            if (used - Volatile.Read(ref _usedThen) >= _kept / 2 || _time.GetElapsedTime(_collectedAt) >= Rest)
+            {
+                used = Collect();
+            }
 
             // With less to spare the next collection would be due at once.
-            return used <= most - (kept / 4);
+            most -= kept / 4;
+            return used <= most || (Reclaimer?.Invoke(used - most) == true && Collect() <= most);
         }
+    }
+
+    /// <returns>What is in use afterwards.</returns>
+    private long Collect()
+    {
+        _collect();
+        long used = _used();
+        Volatile.Write(ref _usedThen, used);
+        _collectedAt = _time.GetTimestamp();
+        return used;
     }
 }

@@ -545,8 +545,12 @@ internal sealed class RespReader
         }
     }
 
-    private int SizeFor(int needed) =>
-        (int)Math.Min(Math.Max(2L * _held.Length, Math.Max(needed, RentedMin)), Array.MaxLength);
+    /// <summary>Doubles the buffer, but beyond a large argument leaves only about as much room as the earlier ones took.</summary>
+    private int SizeFor(int needed)
+    {
+        long most = _state == State.Body ? Math.Max(RentedMax, (long)_heldLength + _bodyLeft + _lineStart + UnaskedMax) : long.MaxValue;
+        return (int)Math.Min(Math.Max(Math.Min(2L * _held.Length, most), Math.Max(needed, RentedMin)), Array.MaxLength);
+    }
 
     private void Hold(ReadOnlySpan<byte> bytes)
     {

@@ -52,6 +52,7 @@ internal sealed class NodeMemory(NodeSettings settings, TimeProvider time)
             Governor.ShortageChanged -= ResizeCacheSoon;
             Governor.ShortageChanged += ResizeCacheSoon;
             HeapRoom.OfProcess.Pacer = Governor.Check;
+            HeapRoom.OfProcess.Reclaimer = Governor.Reclaim;
             LimitHeap(Budget.HeapBytes);
         }
     }

@@ -1,3 +1,5 @@
+using Marekvs.Storage.Engine.Resident;
+
 namespace Marekvs.Storage.Engine;
 
 /// <summary>
@@ -35,6 +37,7 @@ public sealed class MemoryGovernor
 
     private static readonly TimeSpan TrimEvery = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan RaiseEvery = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan ReclaimRetryAfter = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(10);
 
     private readonly Lock _lock = new();
@@ -43,6 +46,7 @@ public sealed class MemoryGovernor
     private Func<(long All, long OnHeap)> _keyBytes = static () => default;
     private Func<long> _reserveBytes = static () => 0;
     private Action<long>? _limitKeys;
+    private Action? _unloadKeys;
     private long _targetBytes;
     private long _youngBytes;
     private long _keyBytesMin;
@@ -61,6 +65,7 @@ public sealed class MemoryGovernor
     private bool _mayRetry;
 
     private (long ResidentBytes, long At) _trimmed;
+    private long? _reclaimFailedAt;
 
     /// <summary>Governs this process.</summary>
     /// <param name="time">The clock.</param>
@@ -162,19 +167,46 @@ public sealed class MemoryGovernor
         }
     }
 
+    /// <summary>Unloads clean keys for an allocation that would be refused, down to the lowest ceiling. The caller may hold any lock.</summary>
+    /// <param name="bytes">What is missing.</param>
+    /// <returns>Whether that much was unloaded.</returns>
+    public bool Reclaim(long bytes)
+    {
+        long keys;
+        lock (_lock)
+        {
+            keys = _keyBytes().All;
+            if (_targetBytes == 0 || keys - bytes < _keyBytesMin || (_reclaimFailedAt is { } at && _time.GetElapsedTime(at) < ReclaimRetryAfter))
+            {
+                return false;
+            }
+
+            // More than is missing: some shards may be locked, and a large allocation is usually followed by a copy.
+            SetCeiling(Math.Min(_ceiling, Math.Max(_keyBytesMin, keys - (3 * bytes))));
+        }
+
+        _unloadKeys?.Invoke();
+        lock (_lock)
+        {
+            _reclaimFailedAt = keys - _keyBytes().All >= bytes ? null : _time.GetTimestamp();
+            return _reclaimFailedAt is null;
+        }
+    }
+
     /// <summary>Subjects a keyspace to the ceiling.</summary>
     /// <param name="keyspace">The keyspace.</param>
     public void Attach(Keyspace keyspace) => Attach(
         () => (keyspace.Data.Shards.Sum(static shard => shard.ResidentBytes + shard.StoredFilter.Bytes), keyspace.Data.EntryBytes),
         bytes => keyspace.Data.Memory.Ceiling = bytes,
-        () => keyspace.Data.Memory.CheckpointReserve);
+        () => keyspace.Data.Memory.CheckpointReserve,
+        new KeyUnloader(keyspace.Data).Unload);
 
     /// <summary>None of the functions may take a lock.</summary>
-    internal void Attach(Func<(long All, long OnHeap)> keyBytes, Action<long> limitKeys, Func<long> reserveBytes)
+    internal void Attach(Func<(long All, long OnHeap)> keyBytes, Action<long> limitKeys, Func<long> reserveBytes, Action unloadKeys)
     {
         lock (_lock)
         {
-            (_keyBytes, _limitKeys, _reserveBytes) = (keyBytes, limitKeys, reserveBytes);
+            (_keyBytes, _limitKeys, _reserveBytes, _unloadKeys) = (keyBytes, limitKeys, reserveBytes, unloadKeys);
             SetCeiling(long.MaxValue);
         }
     }

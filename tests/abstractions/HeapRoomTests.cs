@@ -83,6 +83,22 @@ public sealed class HeapRoomTests
     }
 
     [TestMethod]
+    public void Has_CachedDataIsInTheWay_ReclaimsIt_EvenRightAfterACollection()
+    {
+        HeapRoom room = Room(live: 400 * Megabyte, garbage: 100 * Megabyte);
+        room.Reclaimer = bytes =>
+        {
+            (_live, _garbage) = (_live - bytes, _garbage + bytes);
+            return true;
+        };
+        Assert.IsTrue(room.Has(Megabyte));
+        Assert.AreEqual(400 * Megabyte, _live);
+
+        Assert.IsTrue(room.Has(100 * Megabyte));
+        Assert.AreEqual(332 * Megabyte, room.Used);
+    }
+
+    [TestMethod]
     public void RecordWriter_GrowsBeyondTheRoom_IsRefusedAndKeepsWhatItHas()
     {
         var writer = new RecordWriter { Room = Room(live: 448 * Megabyte, garbage: 0) };

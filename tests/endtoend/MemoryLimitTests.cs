@@ -72,6 +72,29 @@ public sealed class MemoryLimitTests
     }
 
     [TestMethod]
+    public async Task LargeValue_WhenMemoryIsFullOfKeys_IsAccepted()
+    {
+        const int Batches = 1000;
+        const int BatchKeys = 500;
+        using var directory = new TemporaryDirectory();
+        using NodeProcess node = await NodeProcess.StartAsync(With(directory, "MAREKVS_MEMORY_LIMIT", 256));
+        using RespClient client = node.Connect();
+        (string small, string large) = (new('s', 100), new('l', 14 * Megabyte));
+        for (int batch = 0; batch < Batches; batch++)
+        {
+            Assert.IsFalse(client.Call(["MSET", .. Enumerable.Range(0, BatchKeys).SelectMany(i => new[] { $"{batch}:{i}", small })]).IsError);
+        }
+
+        client.Call("SAVE");
+
+        Assert.AreEqual("+OK", SampleData.Answer(client.Call("SET", "large", large)));
+        Assert.AreEqual(large.Length, client.Call("STRLEN", "large").Integer);
+        Assert.AreEqual((Batches * BatchKeys) + 1, client.Call("DBSIZE").Integer);
+        using var process = Process.GetProcessById(node.ProcessId);
+        Assert.IsLessThan(256, process.PeakWorkingSet64 / Megabyte);
+    }
+
+    [TestMethod]
     public async Task TooSmallALimit_IsAConfigurationError()
     {
         using var directory = new TemporaryDirectory();

@@ -13,11 +13,13 @@ public sealed class MemoryGovernorTests
     private readonly MemoryGovernor _governor;
     private long _keyBytesMax;
     private long _reserveBytes;
+    private long _dirtyBytes;
+    private int _unloads;
 
     public MemoryGovernorTests()
     {
         _governor = new MemoryGovernor(_process, _time);
-        _governor.Attach(() => (_process.Keys, _process.Keys), static _ => { }, () => _reserveBytes);
+        _governor.Attach(() => (_process.Keys, _process.Keys), static _ => { }, () => _reserveBytes, Unload);
     }
 
     [TestMethod]
@@ -126,6 +128,36 @@ public sealed class MemoryGovernorTests
 
         Assert.AreEqual(0, _process.Compactions);
     }
+
+    [TestMethod]
+    public void Reclaim_UnloadsKeys_UnlessThatCannotBeEnough()
+    {
+        SetTarget(60, 256);
+        _process.Keys = 60 * Megabyte;
+
+        Assert.IsFalse(_governor.Reclaim(41 * Megabyte));
+        Assert.AreEqual(60 * Megabyte, _process.Keys);
+        Assert.IsTrue(_governor.Reclaim(5 * Megabyte));
+        Assert.AreEqual(45 * Megabyte, _process.Keys);
+        Assert.IsTrue(_governor.Reclaim(20 * Megabyte));
+        Assert.AreEqual(20 * Megabyte, _process.Keys);
+    }
+
+    [TestMethod]
+    public void Reclaim_OfDirtyKeys_IsRetriedOnlyAfterAWhile()
+    {
+        SetTarget(60, 256);
+        _process.Keys = _dirtyBytes = 60 * Megabyte;
+        Assert.IsFalse(_governor.Reclaim(Megabyte));
+        Assert.IsFalse(_governor.Reclaim(Megabyte));
+        Assert.AreEqual(1, _unloads);
+
+        _dirtyBytes = 0;
+        _time.Advance(TimeSpan.FromSeconds(1));
+        Assert.IsTrue(_governor.Reclaim(Megabyte));
+    }
+
+    private void Unload() => (_process.Keys, _unloads) = (Math.Max(_dirtyBytes, Math.Min(_process.Keys, _governor.KeyCeiling)), _unloads + 1);
 
     private void SetTarget(int keyMegabytes, int targetMegabytes)
     {

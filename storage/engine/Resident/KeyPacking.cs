@@ -64,9 +64,12 @@ internal sealed class KeyPacking(KeyspaceData data)
             Repeat(shard, int.MaxValue, () => shard.FreeDetached(StepKeys));
             Repeat(shard, 1 + (shard.Recent.Count / StepKeys), () => PackRecent(shard, keep: 0));
             PackIdle(shard, now);
-            Repeat(shard, CompactionsMax, shard.TryCompact);
+            Compact(shard);
         }
     }
+
+    /// <summary>Returns sparse slabs to the system; no lock is held.</summary>
+    public static void Compact(Shard shard) => Repeat(shard, CompactionsMax, shard.TryCompact);
 
     private static void Repeat(Shard shard, int times, Func<bool> step)
     {

@@ -68,16 +68,24 @@ internal sealed class MemoryBound(KeyspaceData data, long bytesMax)
     {
         foreach (Shard shard in data.Shards)
         {
-            // Two turns of the hand: the first finds out what is in use.
-            long resident = shard.ResidentBytes;
-            long steps = 2 * (shard.Hand.Steps + (resident / Collection.TrimBytesAtLeast));
-            for (bool isExceeded = resident / 5 * 4 > LimitOf(shard); steps >= 0 && isExceeded; steps -= StepsPerCall)
+            if (shard.ResidentBytes / 5 * 4 > LimitOf(shard))
             {
-                lock (shard.Lock)
-                {
-                    EvictExcess(shard);
-                    isExceeded = IsFull(shard);
-                }
+                Unload(shard);
+            }
+        }
+    }
+
+    /// <summary>Drops clean data until a shard fits; no lock is held.</summary>
+    public void Unload(Shard shard)
+    {
+        // Two turns of the hand: the first finds out what is in use.
+        long steps = 2 * (shard.Hand.Steps + (shard.ResidentBytes / Collection.TrimBytesAtLeast));
+        for (bool isExceeded = true; steps >= 0 && isExceeded; steps -= StepsPerCall)
+        {
+            lock (shard.Lock)
+            {
+                EvictExcess(shard);
+                isExceeded = IsFull(shard);
             }
         }
     }

@@ -78,6 +78,19 @@ public sealed class RespReaderTests
     }
 
     [TestMethod]
+    public void Read_LargeValue_TakesLittleMoreThanItsLength()
+    {
+        const int ValueBytes = 2 * RequestBufferPool.BytesMax;
+        var probe = new ReaderProbe();
+        foreach (char[] chunk in $"*5\r\n$3\r\nSET\r\n$1\r\nk\r\n${ValueBytes}\r\n{new string('v', ValueBytes)}\r\n$2\r\nEX\r\n$1\r\n9".Chunk(4096))
+        {
+            probe.Feed(new string(chunk));
+        }
+
+        Assert.IsInRange(ValueBytes, ValueBytes / 16 * 17, probe.Reader.BufferBytes);
+    }
+
+    [TestMethod]
     public void TryPeek_AnywhereInTheCorpus_SaysWhatReadWillSay()
     {
         byte[] chunk = Encoding.Latin1.GetBytes(Corpus);
