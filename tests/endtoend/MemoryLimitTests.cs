@@ -72,12 +72,18 @@ public sealed class MemoryLimitTests
     }
 
     [TestMethod]
-    public async Task LargeValue_WhenMemoryIsFullOfKeys_IsAccepted()
+    [DataRow(1)]
+    [DataRow(2)]
+    public async Task LargeValue_WhenMemoryIsFullOfKeys_IsAccepted(int cores)
     {
         const int Batches = 1000;
         const int BatchKeys = 500;
         using var directory = new TemporaryDirectory();
-        using NodeProcess node = await NodeProcess.StartAsync(With(directory, "MAREKVS_MEMORY_LIMIT", 256));
+        using NodeProcess node = await NodeProcess.StartAsync(new NodeSettings
+        {
+            DataDirectory = directory.Path,
+            Environment = new Dictionary<string, string> { ["MAREKVS_MEMORY_LIMIT"] = "256mb", ["DOTNET_PROCESSOR_COUNT"] = $"{cores}" },
+        });
         using RespClient client = node.Connect();
         (string small, string large) = (new('s', 100), new('l', 14 * Megabyte));
         for (int batch = 0; batch < Batches; batch++)
