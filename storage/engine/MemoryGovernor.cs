@@ -188,8 +188,15 @@ public sealed class MemoryGovernor
         _unloadKeys?.Invoke();
         lock (_lock)
         {
-            _reclaimFailedAt = keys - _keyBytes().All >= bytes ? null : _time.GetTimestamp();
-            return _reclaimFailedAt is null;
+            if (keys - _keyBytes().All >= bytes)
+            {
+                return true;
+            }
+
+            // The command is refused before it has shown all that it needs, so its retry gets all there is.
+            SetCeiling(_keyBytesMin);
+            _reclaimFailedAt = _time.GetTimestamp();
+            return false;
         }
     }
 

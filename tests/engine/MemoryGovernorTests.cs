@@ -151,6 +151,7 @@ public sealed class MemoryGovernorTests
         Assert.IsFalse(_governor.Reclaim(Megabyte));
         Assert.IsFalse(_governor.Reclaim(Megabyte));
         Assert.AreEqual(1, _unloads);
+        Assert.AreEqual(20 * Megabyte, _governor.KeyCeiling);
 
         _dirtyBytes = 0;
         _time.Advance(TimeSpan.FromSeconds(1));

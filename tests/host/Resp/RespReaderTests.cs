@@ -2,6 +2,7 @@ using System.Text;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Commands;
 using Marekvs.Host.Resp;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Marekvs.Host.Tests.Resp;
 
@@ -88,6 +89,25 @@ public sealed class RespReaderTests
         }
 
         Assert.IsInRange(ValueBytes, ValueBytes / 16 * 17, probe.Reader.BufferBytes);
+    }
+
+    [TestMethod]
+    public void Read_LargeValue_ReclaimsRoomForItsCopies()
+    {
+        const int ValueBytes = 2 * RequestBufferPool.BytesMax;
+        long cached = 6L * ValueBytes;
+        var room = new HeapRoom(9L * ValueBytes, () => cached, static () => { }, new FakeTimeProvider())
+        {
+            Reclaimer = bytes => (cached -= bytes) >= 0,
+        };
+        var probe = new ReaderProbe { Reader = new RespReader { Room = room } };
+        foreach (char[] chunk in $"*3\r\n$3\r\nSET\r\n$1\r\nk\r\n${ValueBytes}\r\n{new string('v', ValueBytes)}\r\n".Chunk(4096))
+        {
+            probe.Feed(new string(chunk));
+        }
+
+        room.Reclaimer = null;
+        Assert.IsTrue(room.Has(2L * ValueBytes));
     }
 
     [TestMethod]
