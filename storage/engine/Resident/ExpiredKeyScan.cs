@@ -60,13 +60,7 @@ internal sealed class ExpiredKeyScan(KeyspaceData data, IStore store, KeyReader 
         Shard shard = data.ShardOf(entry.Partition);
         lock (shard.Lock)
         {
-            bool isCurrent = shard.StoreVersion == version && !data.Purge.IsPending;
-            if (isCurrent && !shard.Has(entry.Hash, entry.Name))
-            {
-                data.Resident.Admit(shard, entry);
-            }
-
-            return isCurrent;
+            return data.Resident.AdmitIfCurrent(shard, entry, version);
         }
     }
 }

@@ -60,13 +60,9 @@ internal sealed class KeyPrefetcher(KeyspaceData data, IStore store, KeyReader r
         Shard shard = data.ShardOf(entry.Partition);
         lock (shard.Lock)
         {
-            if (shard.StoreVersion == version && !data.Purge.IsPending && !shard.Has(entry.Hash, entry.Name))
+            if (data.Resident.AdmitIfCurrent(shard, entry, version, mayEvict) && mayEvict)
             {
-                data.Resident.Admit(shard, entry, mayEvict);
-                if (mayEvict)
-                {
-                    data.Packing.PackRecent(shard);
-                }
+                data.Packing.PackRecent(shard);
             }
         }
     }

@@ -42,6 +42,19 @@ internal sealed class ResidentKeys(KeyspaceData data, HybridClock clock, Deadlin
         MakeRoom(shard, mayEvict);
     }
 
+    /// <summary>Admits a key that was read ahead at a <see cref="Shard.StoreVersion"/>, unless it is resident by now.</summary>
+    /// <returns>False if rows of that version are outdated.</returns>
+    public bool AdmitIfCurrent(Shard shard, KeyEntry entry, long version, bool mayEvict = true)
+    {
+        bool isCurrent = shard.StoreVersion == version && !data.Purge.IsPending;
+        if (isCurrent && !shard.Has(entry.Hash, entry.Name))
+        {
+            Admit(shard, entry, mayEvict);
+        }
+
+        return isCurrent;
+    }
+
     /// <summary>Accounts for elements of a key that were read from the store.</summary>
     public void AdmitElements(Shard shard, KeyEntry entry, bool mayEvict = true)
     {

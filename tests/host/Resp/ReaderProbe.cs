@@ -32,6 +32,14 @@ internal sealed class ReaderProbe
 
     public void Feed(string text) => Feed(Encoding.Latin1.GetBytes(text));
 
+    public void Feed(string text, int chunkBytes)
+    {
+        foreach (byte[] chunk in Encoding.Latin1.GetBytes(text).Chunk(chunkBytes))
+        {
+            Feed(chunk);
+        }
+    }
+
     public void Feed(ReadOnlySpan<byte> bytes)
     {
         // A chunk of its own, overwritten afterwards: nothing may be kept in it.

@@ -69,10 +69,7 @@ public sealed class RespReaderTests
         string text = "*2\r\n$3\r\nGET\r\n$1\r\nk\r\n" +
             $"*5\r\n$4\r\nMSET\r\n$1\r\na\r\n${large.Length}\r\n{large}\r\n$1\r\nb\r\n$1\r\nc\r\n" +
             "*2\r\n$3\r\nGET\r\n$1\r\nk\r\n";
-        foreach (char[] chunk in text.Chunk(chunkBytes))
-        {
-            probe.Feed(new string(chunk));
-        }
+        probe.Feed(text, chunkBytes);
 
         CollectionAssert.AreEqual(new[] { "[GET][k]", "dropped", "[GET][k]" }, probe.Found.ToArray());
         Assert.AreEqual(0, probe.Reader.HeldBytes);
@@ -83,10 +80,7 @@ public sealed class RespReaderTests
     {
         const int ValueBytes = 2 * RequestBufferPool.BytesMax;
         var probe = new ReaderProbe();
-        foreach (char[] chunk in $"*5\r\n$3\r\nSET\r\n$1\r\nk\r\n${ValueBytes}\r\n{new string('v', ValueBytes)}\r\n$2\r\nEX\r\n$1\r\n9".Chunk(4096))
-        {
-            probe.Feed(new string(chunk));
-        }
+        probe.Feed($"*5\r\n$3\r\nSET\r\n$1\r\nk\r\n${ValueBytes}\r\n{new string('v', ValueBytes)}\r\n$2\r\nEX\r\n$1\r\n9", chunkBytes: 4096);
 
         Assert.IsInRange(ValueBytes, ValueBytes / 16 * 17, probe.Reader.BufferBytes);
     }
@@ -101,10 +95,7 @@ public sealed class RespReaderTests
             Reclaimer = bytes => (cached -= bytes) >= 0,
         };
         var probe = new ReaderProbe { Reader = new RespReader { Room = room } };
-        foreach (char[] chunk in $"*3\r\n$3\r\nSET\r\n$1\r\nk\r\n${ValueBytes}\r\n{new string('v', ValueBytes)}\r\n".Chunk(4096))
-        {
-            probe.Feed(new string(chunk));
-        }
+        probe.Feed($"*3\r\n$3\r\nSET\r\n$1\r\nk\r\n${ValueBytes}\r\n{new string('v', ValueBytes)}\r\n", chunkBytes: 4096);
 
         room.Reclaimer = null;
         Assert.IsTrue(room.Has(2L * ValueBytes));
