@@ -427,12 +427,6 @@ internal sealed class RespReader
             return ReadStatus.Dropped;
         }
 
-        if (_heldLength > RentedMax)
-        {
-            // A write copies its value twice. Keys can make room for that now, but not once their shard is locked.
-            _ = Room.Has(2L * _heldLength);
-        }
-
         _isHeld = true;
         return SpilledBytes > 0 ? ReadStatus.Spilled : ReadStatus.Command;
     }

@@ -206,7 +206,7 @@ public sealed class MemoryGovernor
         () => (keyspace.Data.Shards.Sum(static shard => shard.ResidentBytes + shard.StoredFilter.Bytes), keyspace.Data.EntryBytes),
         bytes => keyspace.Data.Memory.Ceiling = bytes,
         () => keyspace.Data.Memory.CheckpointReserve,
-        new KeyUnloader(keyspace.Data).Unload);
+        new KeyUnloader(keyspace.Data).UnloadUnlocked);
 
     /// <summary>None of the functions may take a lock.</summary>
     internal void Attach(Func<(long All, long OnHeap)> keyBytes, Action<long> limitKeys, Func<long> reserveBytes, Action unloadKeys)

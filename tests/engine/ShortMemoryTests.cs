@@ -55,6 +55,45 @@ public sealed class ShortMemoryTests
         Assert.AreEqual($":{Elements + 1}\r\n", client.Run("BAG.COUNT copy"));
     }
 
+    [TestMethod]
+    [DataRow(false)]
+    [DataRow(true)]
+    public async Task LargeCall_WhoseOwnShardsHoldTheMemory_RunsAgainAfterTheyAreUnloaded(bool inTransaction)
+    {
+        using var directory = new TemporaryDirectory();
+        var modules = new ModuleTable([new BagModule(), new KeysModule()]);
+        var time = new FakeTimeProvider();
+        Func<long> keyBytes = static () => 0;
+        var options = new KeyspaceOptions
+        {
+            JournalDirectory = directory.Path,
+            SegmentBytes = 8 * 1024 * 1024,
+            Room = new HeapRoom(HeapBytes, () => _used + keyBytes(), () => { }, time),
+        };
+        await using Keyspace keyspace = Keyspace.Open(options, new SortedStore(), modules.Types, time, new Random(1), NullLogger.Instance);
+        var client = new KeyspaceConnection(1, keyspace, modules);
+        for (int i = 0; i < Elements; i++)
+        {
+            client.Run($"BAG.PUT b{i} n {new string('v', 1000)}");
+        }
+
+        await keyspace.CheckpointAsync();
+        keyBytes = () => keyspace.Data.Shards.Sum(static shard => shard.ResidentBytes);
+        _used = (HeapBytes * 7 / 8) - keyBytes();
+        options.Room.Reclaimer = _ =>
+        {
+            keyspace.Data.Memory.Ceiling = keyBytes() / 3;
+            return false;
+        };
+
+        string[] put = ["BAG.PUT", "b0", "large", new string('v', HeapRoom.AskFrom)];
+        Assert.AreEqual(inTransaction ? "*1\r\n:1\r\n" : ":1\r\n", inTransaction ? client.RunTransaction([put]) : client.Run(string.Join(' ', put)));
+        Assert.AreEqual(":2\r\n", client.Run("BAG.COUNT b0"));
+
+        _used = HeapBytes;
+        Assert.ThrowsExactly<InsufficientMemoryException>(() => client.Run(string.Join(' ', put)));
+    }
+
     /// <summary>Each may be small, but thousands of calls can hold them at once.</summary>
     [TestMethod]
     public async Task PagesAndStreams_OfAPagedCollection_AreAccountedFor()

@@ -295,10 +295,15 @@ internal sealed class CallRunner(
         {
             return TakeBack(call, mark, commit.TooLarge, writer, ticket);
         }
-        catch
+        catch (Exception failure)
         {
             call.TakeBack();
             writer.RollBackTo(mark);
+            if (failure is OutOfMemoryException && work.CanRunAgain && waits.Memory.MayRetry(ticket))
+            {
+                return waits.Memory.ParkForUnloading(ticket);
+            }
+
             ticket.Finish();
             throw;
         }

@@ -171,6 +171,9 @@ public sealed class CallTicket : IValueTaskSource, IKeyWaiter
     /// <summary>Whether the write was parked until a checkpoint frees memory, and has not run since.</summary>
     internal bool AwaitsCheckpoint { get; set; }
 
+    /// <summary>Whether the call runs again after an allocation was refused.</summary>
+    internal bool HasRunOutOfMemory { get; set; }
+
     /// <summary>A write waited for peers that were behind: it is its turn.</summary>
     internal bool HasWaitedForPeers { get; set; }
 
@@ -536,7 +539,7 @@ public sealed class CallTicket : IValueTaskSource, IKeyWaiter
         Retry = CallRetry.None;
         WaitState = null;
         WaitedMilliseconds = 0;
-        HasWaitedForMemory = AwaitsCheckpoint = false;
+        HasWaitedForMemory = AwaitsCheckpoint = HasRunOutOfMemory = false;
         AvoidsRangeTombstones = CopiesRenamedKeys = false;
         HasRunInSlices = _hasMetObstacle = false;
         ExpiredKey = null;

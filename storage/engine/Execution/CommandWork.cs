@@ -18,6 +18,8 @@ internal readonly ref struct CommandWork(CommandSpec command, CommandArgs args) 
 
     public bool OnlyDeletes => command.OnlyDeletes;
 
+    public bool CanRunAgain => command.CanRunAgain;
+
     public GlanceUse GlanceUse => SessionGlances.UseBy(command, _args);
 
     public ReadOnlySpan<byte> FindRefusal(WriteRefusals refusals, CallTicket ticket) =>

@@ -22,6 +22,9 @@ internal interface ICallWork
     /// <summary>See <see cref="CommandSpec.OnlyDeletes"/>.</summary>
     bool OnlyDeletes { get; }
 
+    /// <summary>Whether it can be repeated after failing at any point. See <see cref="CommandSpec.CanRunAgain"/>.</summary>
+    bool CanRunAgain { get; }
+
     /// <summary>Whether a glance at keys that are held elsewhere is enough.</summary>
     GlanceUse GlanceUse { get; }
 

@@ -101,6 +101,20 @@ internal sealed class MemoryWaits(KeyspaceData data, JournalLog journal)
         return ExecuteOutcome.Done;
     }
 
+    /// <summary>Whether a call that has run out of memory should run once more: the ceiling has fallen, and keys have yet to follow it.</summary>
+    public bool MayRetry(CallTicket ticket) => !ticket.HasRunOutOfMemory && Array.Exists(data.Shards, data.Memory.NeedsRelief);
+
+    /// <summary>Parks that call until the keys are unloaded, including those of the shards that it had locked.</summary>
+    public ExecuteOutcome ParkForUnloading(CallTicket ticket)
+    {
+        Action resume = ticket.Resume;
+        Task unloaded = new KeyUnloader(data).UnloadAllAsync();
+        ticket.HasRunOutOfMemory = true;
+        ticket.Park();
+        unloaded.ConfigureAwait(false).GetAwaiter().UnsafeOnCompleted(resume);
+        return ExecuteOutcome.Parked;
+    }
+
     private void ResumeStreams()
     {
         _pausesStreams = false;

@@ -44,6 +44,9 @@ public sealed class Transaction
     internal bool MayWrite => Writes || _steps.Exists(
         step => step.Command.Has(CommandFlags.RunsCommands) && !step.Command.Has(CommandFlags.ReadOnly));
 
+    /// <summary>Whether each command either has its final reply or can be repeated.</summary>
+    internal bool CanRunAgain => _steps.TrueForAll(static step => step.Reply is not null || step.Command.CanRunAgain);
+
     /// <summary>Whether all that its commands write is to delete whole keys, so that they run on a full disk.</summary>
     public bool OnlyDeletes => Writes &&
         _steps.TrueForAll(step => step.Command.OnlyDeletes ||

@@ -23,6 +23,8 @@ internal readonly struct TransactionWork(Transaction transaction, TimeProvider t
 
     public bool OnlyDeletes => transaction.OnlyDeletes;
 
+    public bool CanRunAgain => transaction.CanRunAgain;
+
     public ReadOnlySpan<byte> FindRefusal(WriteRefusals refusals, CallTicket ticket) =>
         transaction.Writes ? refusals.Find(transaction.OnlyDeletes, ticket) : [];
 
@@ -107,28 +109,18 @@ internal readonly struct TransactionWork(Transaction transaction, TimeProvider t
         }
 
         ImmutableDictionary<Type, object> state = session.State;
-        writer.Array(transaction.Count);
-        for (int i = 0; i < transaction.Count && call.Needs.IsEmpty; i++)
+        bool isComplete = false;
+        try
         {
-            if (transaction.ReplyAt(i) is { } reply)
-            {
-                writer.Raw(reply);
-            }
-            else
-            {
-                RunStep(call, i, session, writer);
-                while (call.Direct.IsActive && call.Needs.IsOfStore)
-                {
-                    // Another run of the transaction would repeat all its direct reads.
-                    call.Direct.SupplyNow(call.Ticket!);
-                    RunStep(call, i, session, writer);
-                }
-            }
+            RunSteps(call, session, writer);
+            isComplete = call.Needs.IsEmpty;
         }
-
-        if (!call.Needs.IsEmpty && session.State != state)
+        finally
         {
-            session.State = state;
+            if (!isComplete && session.State != state)
+            {
+                session.State = state;
+            }
         }
 
         return Reply.Written;
@@ -159,6 +151,28 @@ internal readonly struct TransactionWork(Transaction transaction, TimeProvider t
         }
 
         return isExpected;
+    }
+
+    private void RunSteps(EngineCall call, ISession session, RespWriter writer)
+    {
+        writer.Array(transaction.Count);
+        for (int i = 0; i < transaction.Count && call.Needs.IsEmpty; i++)
+        {
+            if (transaction.ReplyAt(i) is { } reply)
+            {
+                writer.Raw(reply);
+            }
+            else
+            {
+                RunStep(call, i, session, writer);
+                while (call.Direct.IsActive && call.Needs.IsOfStore)
+                {
+                    // Another run of the transaction would repeat all its direct reads.
+                    call.Direct.SupplyNow(call.Ticket!);
+                    RunStep(call, i, session, writer);
+                }
+            }
+        }
     }
 
     private void RunStep(EngineCall call, int index, ISession session, RespWriter writer)

@@ -2,24 +2,28 @@ using Marekvs.Abstractions;
 
 namespace Marekvs.Storage.Engine.Resident;
 
-/// <summary>Unloads clean keys for a thread that needs their memory now. That thread may hold any lock, so other threads do the work,
-/// and it waits only briefly, and not for the shards that it has locked. One caller at a time.</summary>
+/// <summary>Unloads clean keys for an allocation that needs their memory now, and frees their sparse slabs.</summary>
 internal sealed class KeyUnloader(KeyspaceData data)
 {
     /// <summary>Only reached if a shard's holder waits for the caller, or at gigabytes of keys.</summary>
     private const int WaitMillisecondsMax = 500;
 
-    private Task _unlocked = Task.CompletedTask;
-    private Task _locked = Task.CompletedTask;
+    private Task _running = Task.CompletedTask;
 
-    /// <summary>Brings the shards down to their limits, and frees their sparse slabs.</summary>
-    public void Unload()
+    /// <summary>Unloads the shards that the caller has not locked. It may hold any lock, so another thread does the work, and it waits
+    /// only briefly. One caller at a time.</summary>
+    public void UnloadUnlocked()
     {
         try
         {
-            _locked = _locked.IsCompleted ? Start(Array.FindAll(data.Shards, static shard => shard.Lock.IsHeldByCurrentThread)) : _locked;
-            _unlocked = _unlocked.IsCompleted ? Start(Array.FindAll(data.Shards, static shard => !shard.Lock.IsHeldByCurrentThread)) : _unlocked;
-            _unlocked.Wait(WaitMillisecondsMax);
+            Shard[] shards = Array.FindAll(data.Shards, static shard => !shard.Lock.IsHeldByCurrentThread);
+            if (_running.IsCompleted && shards.Length > 0)
+            {
+                // The pool's threads may all be waiting behind the caller.
+                _running = Task.Factory.StartNew(() => Unload(shards), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+            }
+
+            _running.Wait(WaitMillisecondsMax);
         }
         catch (Exception e) when (e is TaskSchedulerException || OutOfMemoryGuard.Matches(e))
         {
@@ -27,14 +31,17 @@ internal sealed class KeyUnloader(KeyspaceData data)
         }
     }
 
-    /// <remarks>The pool's threads may all be waiting behind the caller.</remarks>
-    private Task Start(Shard[] shards) => shards.Length == 0
-        ? Task.CompletedTask
-        : Task.Factory.StartNew(() => Array.ForEach(shards, Unload), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+    /// <summary>Unloads all shards on a thread of the pool.</summary>
+    public Task UnloadAllAsync() => Task.Run(() => Unload(data.Shards));
 
-    private void Unload(Shard shard)
+    private void Unload(Shard[] shards)
     {
-        data.Memory.Unload(shard);
-        KeyPacking.Compact(shard);
+        foreach (Shard shard in shards)
+        {
+            data.Memory.Unload(shard);
+            KeyPacking.Compact(shard);
+        }
+
+        data.Room.NoteGarbage();
     }
 }

@@ -68,12 +68,15 @@ internal sealed class MemoryBound(KeyspaceData data, long bytesMax)
     {
         foreach (Shard shard in data.Shards)
         {
-            if (shard.ResidentBytes / 5 * 4 > LimitOf(shard))
+            if (NeedsRelief(shard))
             {
                 Unload(shard);
             }
         }
     }
+
+    /// <summary>Whether a shard is a quarter above its limit; no lock is needed.</summary>
+    public bool NeedsRelief(Shard shard) => shard.ResidentBytes / 5 * 4 > LimitOf(shard);
 
     /// <summary>Drops clean data until a shard fits; no lock is held.</summary>
     public void Unload(Shard shard)

@@ -2,7 +2,6 @@ using System.Text;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Commands;
 using Marekvs.Host.Resp;
-using Microsoft.Extensions.Time.Testing;
 
 namespace Marekvs.Host.Tests.Resp;
 
@@ -83,22 +82,6 @@ public sealed class RespReaderTests
         probe.Feed($"*5\r\n$3\r\nSET\r\n$1\r\nk\r\n${ValueBytes}\r\n{new string('v', ValueBytes)}\r\n$2\r\nEX\r\n$1\r\n9", chunkBytes: 4096);
 
         Assert.IsInRange(ValueBytes, ValueBytes / 16 * 17, probe.Reader.BufferBytes);
-    }
-
-    [TestMethod]
-    public void Read_LargeValue_ReclaimsRoomForItsCopies()
-    {
-        const int ValueBytes = 2 * RequestBufferPool.BytesMax;
-        long cached = 6L * ValueBytes;
-        var room = new HeapRoom(9L * ValueBytes, () => cached, static () => { }, new FakeTimeProvider())
-        {
-            Reclaimer = bytes => (cached -= bytes) >= 0,
-        };
-        var probe = new ReaderProbe { Reader = new RespReader { Room = room } };
-        probe.Feed($"*3\r\n$3\r\nSET\r\n$1\r\nk\r\n${ValueBytes}\r\n{new string('v', ValueBytes)}\r\n", chunkBytes: 4096);
-
-        room.Reclaimer = null;
-        Assert.IsTrue(room.Has(2L * ValueBytes));
     }
 
     [TestMethod]
