@@ -152,6 +152,7 @@ public readonly ref struct CommandCall
 
     private void Write(ElementCursor cursor, long count, ElementAnswer answer)
     {
+        cursor.Expect(count);
         for (; count > 0 && cursor.MoveNext(); count--)
         {
             answer(Writer, cursor.Element, cursor.Value);

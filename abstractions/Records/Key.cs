@@ -405,4 +405,10 @@ public abstract class ElementCursor
     public virtual void Retain()
     {
     }
+
+    /// <summary>Says how many more elements will probably be visited, so that no more or fewer are read from disk. It is only a hint.</summary>
+    /// <param name="count">How many; <see cref="long.MaxValue"/> for all.</param>
+    public virtual void Expect(long count)
+    {
+    }
 }

@@ -22,7 +22,9 @@ internal static class RangeRemoval
             return;
         }
 
-        RemoveEach(key, kind, key.ScanAt(kind, ranks.First, ranks.Reverse), to: default, ranks.Count);
+        ElementCursor walk = key.ScanAt(kind, ranks.First, ranks.Reverse);
+        walk.Expect(ranks.Count);
+        RemoveEach(key, kind, walk, to: default, ranks.Count);
     }
 
     public static long ByName(KeyspaceCall call, Key key, RecordKind kind, ReadOnlySpan<byte> from, ReadOnlySpan<byte> to)

@@ -65,14 +65,14 @@ internal sealed class EntryWalk
     /// <summary>The id of the oldest entry, or of the newest; zero when there is none.</summary>
     internal static StreamId End(Key key, bool newest)
     {
-        ElementCursor near = key.Scan(StreamRecords.Entry, reverse: newest);
+        ElementCursor near = AtEnd(key, reverse: newest);
         if (!near.MoveNext())
         {
             return StreamId.Zero;
         }
 
         StreamId id = StreamRecords.IdOf(near.Element);
-        ElementCursor far = key.Scan(StreamRecords.Entry, reverse: !newest);
+        ElementCursor far = AtEnd(key, reverse: !newest);
         if (far.MoveNext() && StreamRecords.OriginOf(far.Element) == StreamRecords.OriginOf(near.Element))
         {
             return id;
@@ -118,14 +118,14 @@ internal sealed class EntryWalk
     internal static List<uint> OriginsOf(Key key)
     {
         List<uint> origins = new(capacity: 1);
-        ElementCursor first = key.Scan(StreamRecords.Entry);
+        ElementCursor first = AtEnd(key, reverse: false);
         if (!first.MoveNext())
         {
             return origins;
         }
 
         uint origin = StreamRecords.OriginOf(first.Element);
-        ElementCursor end = key.Scan(StreamRecords.Entry, reverse: true);
+        ElementCursor end = AtEnd(key, reverse: true);
         uint last = end.MoveNext() ? StreamRecords.OriginOf(end.Element) : origin;
         origins.Add(origin);
         while (origin < last)
@@ -142,6 +142,13 @@ internal sealed class EntryWalk
         }
 
         return origins;
+    }
+
+    private static ElementCursor AtEnd(Key key, bool reverse)
+    {
+        ElementCursor end = key.Scan(StreamRecords.Entry, reverse: reverse);
+        end.Expect(1);
+        return end;
     }
 
     /// <summary>Takes a run one entry further; one that is at its end, or at that of the walk, goes.</summary>

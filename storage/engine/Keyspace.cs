@@ -100,6 +100,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
             Databases = new Databases(options.Databases),
             RangeSweeps = new RangeSweeps { Threshold = options.RangeTombstoneElements, QuietMilliseconds = options.CounterTrimQuietMilliseconds },
             Room = options.Room,
+            PagesEagerly = options.PagesEagerly,
             LargeKeys = new LargeKeyLimits(options.LargeKeyRecords, options.SentWholeBytes) { SplitsEveryEntry = options.SplitsEveryEntry },
             Kinds = new KindsInUse(types, options.RecordKindsFile, isNew: state is null, logger),
         };

@@ -107,6 +107,9 @@ public sealed class KeyspaceOptions
     /// <summary>Whether every write packs the keys of earlier ones, so that tests with few keys meet dirty blocks.</summary>
     internal bool PacksEagerly { get; init; }
 
+    /// <inheritdoc cref="Resident.KeyspaceData.PagesEagerly"/>
+    internal bool PagesEagerly { get; init; }
+
     /// <summary>The partitions that may have keys. A simulation in which they move takes few.</summary>
     internal Abstractions.Cluster.PartitionSet Partitions { get; init; } = Abstractions.Cluster.PartitionSet.All;
 

@@ -211,7 +211,7 @@ internal sealed class Recovery(
         var supplies = new CallSupplies();
         byte[] name = record.Name.ToArray();
         var key = new ColdKey(hash, record.Partition, name);
-        _loadedBytes += reader.Load(_loadedBytes > data.Memory.WorkingBytes ? key.HeadOnly() : key, supplies).AccountedCost;
+        _loadedBytes += reader.Load(_loadedBytes > data.Memory.WorkingBytes ? key.HeadOnly() : data.Memory.ForCommand(key), supplies).AccountedCost;
         supplies.Release();
         return shard.Find(hash, name)!;
     }

@@ -78,7 +78,7 @@ public sealed class EmptyRecordTests
 
     private static async Task<Sites> RemoveAsync(string fill, string remove)
     {
-        var sites = new Sites(1);
+        var sites = new Sites(1, new RunnerSettings(ResidentElementsMax: (Elements - Removed) / 2));
         repeat(fill, Elements);
         await sites.A.ReopenAsync();
         repeat(remove, Removed);

@@ -31,10 +31,16 @@ public sealed class PagedModelTests
     [DataRow(4, 16, ElementOrder.ByHash)]
     [DataRow(5, 32, ElementOrder.ByName)]
     [DataRow(6, 1024, ElementOrder.ByHash)]
-    public async Task Bags_RandomHistory_AnswerLikeDictionaries(int seed, int memoryKilobytes, ElementOrder order)
+    [DataRow(7, 16, ElementOrder.ByName, 200)]
+    [DataRow(8, 1024, ElementOrder.ByHash, 200)]
+    [DataRow(9, 1024, ElementOrder.ByName, 40)]
+    public async Task Bags_RandomHistory_AnswerLikeDictionaries(int seed, int memoryKilobytes, ElementOrder order, int promotedElementsMax = 0)
     {
         var settings = new RunnerSettings(
-            Shards: 1 + (seed % 2), memoryKilobytes * 1024, SegmentBytes: 4 * 1024 * 1024, ResidentElementsMax: 10);
+            Shards: 1 + (seed % 2), memoryKilobytes * 1024, SegmentBytes: 4 * 1024 * 1024, ResidentElementsMax: Math.Max(10, promotedElementsMax))
+        {
+            PagesEagerly = promotedElementsMax > 0,
+        };
         await using var runner = new KeyspaceRunner(
             settings, new SortedStore(), new BagModule(isIndexed: true, order), new KeysModule(), new FlushModule());
         var model = new Model(runner, order);

@@ -169,6 +169,7 @@ public sealed class KeyspaceRunner : IAsyncDisposable
             CheckpointIntervalUnderLoad = _settings.CheckpointIntervalUnderLoad,
             BackgroundWork = _settings.HasTimers,
             PacksEagerly = _settings.PacksEagerly,
+            PagesEagerly = _settings.PagesEagerly,
             ReaderThreads = _settings.ReaderThreads,
             LargeKeyRecords = _settings.LargeKeyRecords,
             RangeTombstoneElements = _settings.RangeTombstoneElements,
@@ -254,6 +255,9 @@ public sealed record RunnerSettings(
     TimeSpan CheckpointIntervalUnderLoad = default,
     int ReaderThreads = 4)
 {
+    /// <summary>Whether every collection is loaded as paged, however small.</summary>
+    public bool PagesEagerly { get; init; }
+
     /// <summary>Records above which a collection is rewritten in slices.</summary>
     public int? LargeKeyRecords { get; init; }
 

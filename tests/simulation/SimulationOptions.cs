@@ -52,6 +52,9 @@ internal sealed record SimulationOptions
     /// </summary>
     public bool IsCold { get; init; }
 
+    /// <summary>Whether the collections of a cold node count as medium instead: they are loaded as paged, and promoted after a few reads.</summary>
+    public bool PromotesCollections { get; init; }
+
     /// <summary>Whether clients flush in any case; otherwise they do in one seed of four.</summary>
     public bool HasFlushes { get; init; }
 
@@ -192,6 +195,7 @@ internal sealed record SimulationOptions
         return options with
         {
             IsCold = seed % 5 == 2,
+            PromotesCollections = seed % 10 == 7,
             DefersApplies = seed % 7 < 4,
             StallsShards = seed % 7 < 2,
             GuardsStore = StoreGuard.Covers(seed),

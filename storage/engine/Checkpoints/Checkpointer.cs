@@ -53,7 +53,7 @@ internal sealed class Checkpointer
     public Checkpointer(KeyspaceData data, JournalLog journal, IStore store, PendingClears clears)
     {
         (_data, _journal, _store, _clears) = (data, journal, store, clears);
-        _rows = new KeyRows(data.Types, data.ResidentElementsMax, _batch);
+        _rows = new KeyRows(data.Types, data.PagesEagerly ? 0 : data.ResidentElementsMax, _batch);
         _blocks = new BlockWriter(_rows);
         _resets = new ResetSweeper(data, _batch);
         _collections = new CollectionWriter(data, _rows);

@@ -76,7 +76,7 @@ internal sealed class KeyCensus(KeyspaceData data, ColdReader reader, DeadlineCl
     {
         Shard shard = data.ShardOf(key.Partition);
         long version = 0;
-        for (KeyEntry? stored = null; ; stored = reader.Keys.Read(key))
+        for (KeyEntry? stored = null; ; stored = reader.Keys.Read(key with { SkipsElements = true }))
         {
             lock (shard.Lock)
             {

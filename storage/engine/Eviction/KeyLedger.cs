@@ -135,7 +135,7 @@ internal sealed class KeyLedger(UsageMarks marks, GrowthAllowance allowance, Key
 
     /// <summary>The size of a collection in memory depends on how it was written.</summary>
     private LedgerRow NewRow(KeyEntry entry, uint mark, bool isFromStore) => new(
-        entry.Hash, KeySizes.Of(types, entry), entry.Deadline != Cell.NoDeadline, mark,
+        entry.Hash, KeySizes.Of(types, entry, isFromStore), entry.Deadline != Cell.NoDeadline, mark,
         isEstimate: !isFromStore && (entry.Elements is not null || entry.Doubt is not null));
 }
 

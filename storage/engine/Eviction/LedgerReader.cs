@@ -58,7 +58,7 @@ internal sealed class LedgerReader(KeyspaceData data, ColdReader reader)
             version = shard.StoreVersion;
         }
 
-        KeyEntry stored = reader.Keys.Read(key);
+        KeyEntry stored = reader.Keys.Read(key with { SkipsElements = true });
         lock (shard.Lock)
         {
             return version == shard.StoreVersion && !shard.Has(key.Hash, key.Name) ? use(stored) : default;

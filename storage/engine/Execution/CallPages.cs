@@ -51,6 +51,12 @@ internal sealed class CallPages(KeyspaceData data, ColdReader reader, ColdNeeds 
         return null;
     }
 
+    /// <inheritdoc cref="KeyspaceData.IsMedium"/>
+    public bool IsMedium(KeyEntry entry) => data.IsMedium(entry.Elements!);
+
+    /// <inheritdoc cref="RunRules.Length"/>
+    public int RunLength => data.Runs.Length;
+
     /// <summary>Asks the store at once whether it lacks an element, if the call <see cref="MissesInVain"/>.</summary>
     public bool FindsAbsentAtOnce(KeyEntry entry, ReadOnlySpan<byte> suffix) => MissesInVain && !reader.HasElement(entry, suffix);
 

@@ -32,6 +32,7 @@ internal static class ElementRanks
 
         long rank = run.Before;
         RecordCursor walk = PagedCursor.Open(call, entry, tag, run.Low, reverse: false, fromEnd: false);
+        walk.Expect(run.Count);
         while (rank < run.Before + run.Count && walk.StepCounted() && walk.Suffix.AsSpan().SequenceCompareTo(suffix) < 0)
         {
             rank++;
@@ -48,7 +49,7 @@ internal static class ElementRanks
     public static RecordCursor? WalkAt(EngineCall call, KeyEntry entry, byte tag, long index)
     {
         long count = entry.Elements!.CountOf(tag);
-        int near = RunRules.ShortWalk(entry.Elements, call.Pages.RunsOf(entry, tag).Length);
+        int near = RunRules.ShortWalk(entry.Elements, call.Pages.RunLength);
         if (index <= near)
         {
             return Skip(PagedCursor.Open(call, entry, tag, default, reverse: false, fromEnd: true), index);
@@ -70,6 +71,7 @@ internal static class ElementRanks
 
     private static RecordCursor? Skip(RecordCursor walk, long elements)
     {
+        walk.Expect(elements + 1);
         while (elements > 0 && walk.StepCounted())
         {
             elements--;
@@ -83,6 +85,14 @@ internal static class ElementRanks
     private static bool TryFindShort(
         EngineCall call, KeyEntry entry, byte tag, Func<ElementRuns, ElementRun> find, out ElementRun run)
     {
+        long count = entry.Elements!.CountOf(tag);
+        if (call.Pages.IsMedium(entry) && count <= 2 * call.Pages.RunLength)
+        {
+            // Its one run is not worth a row, which every load of the key would have to read.
+            run = new ElementRun([tag], [(byte)(tag + 1)], Before: 0, count);
+            return call.Needs.IsEmpty;
+        }
+
         ElementRuns runs = call.Pages.RunsOf(entry, tag);
         run = find(runs);
         while (run.Count > 0)

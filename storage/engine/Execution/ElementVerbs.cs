@@ -389,9 +389,14 @@ internal sealed class ElementVerbs(EngineCall call, CallDeltas deltas, CallEffec
         }
 
         AreValuesRead = true;
-        return entry.Elements.IsPaged
-            ? _cursors.ForInsertionOrder().Open(kind, Scan(entry, kind, default, reverse: false))
-            : _cursors.ForInsertionOrder().Open(kind, entry.Elements.Tree);
+        if (!entry.Elements.IsPaged)
+        {
+            return _cursors.ForInsertionOrder().Open(kind, entry.Elements.Tree);
+        }
+
+        RecordCursor walk = Scan(entry, kind, default, reverse: false);
+        walk.Expect(long.MaxValue);
+        return _cursors.ForInsertionOrder().Open(kind, walk);
     }
 
     /// <summary>Walks from a suffix on.</summary>
@@ -609,7 +614,7 @@ internal sealed class ElementVerbs(EngineCall call, CallDeltas deltas, CallEffec
         ElementTree.Position at = elements.Tree.Find(suffix);
         if (!at.IsValid)
         {
-            if (elements.IsPaged && !elements.IsSurelyAbsent(suffix) && !call.Pages.FindsAbsentAtOnce(entry, suffix))
+            if (elements.IsPaged && !elements.IsSurelyAbsent(suffix) && !elements.IsInResidentRange(suffix) && !call.Pages.FindsAbsentAtOnce(entry, suffix))
             {
                 call.Needs.Add(new ColdElement(entry, elements, elements.Generation, suffix.ToArray()));
             }

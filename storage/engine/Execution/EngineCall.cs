@@ -824,7 +824,7 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
         }
 
         bool isValue = SeenUnswept(source) is { } entry && _data.LargeKeys.IsMoved(entry.Value.Length, _data.Memory.BytesMax) && ValueMove.CanMove(_data, entry);
-        bool isSkipped = SeenUnswept(source) is { Elements.IsSkipped: true, Value.IsVisible: false };
+        bool isSkipped = Direct.IsActive && SeenUnswept(source) is { Elements.IsPaged: true, Value.IsVisible: false };
 
         // Redis replicas get a change key by key, in no order, so a RENAME has to be all of it.
         if (!(isValue || isSkipped || IsLarge(source)) || Flushes.HasAny || (_data.Moves.HasReplicas() && (_runsCommands || !_effects.IsEmpty)) ||

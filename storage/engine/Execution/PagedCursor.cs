@@ -15,6 +15,10 @@ internal sealed class PagedCursor : RecordCursor
     /// <summary>A larger page is not loaded into the collection.</summary>
     private const int RowsAdoptedMax = 512;
 
+    /// <summary>The first page of a medium collection. Most are cold, and a command needs few of their elements.</summary>
+    private const int FirstRows = 16;
+    private const int FirstBytes = 2048;
+
     private readonly EngineCall _call;
     private readonly KeyEntry _entry;
     private readonly byte _tag;
@@ -30,6 +34,9 @@ internal sealed class PagedCursor : RecordCursor
     private RecordState _state;
     private bool _isAdopting;
 
+    // The elements that the caller expects from the next page of the store; null if it has not said, 0 after that page.
+    private long? _expected;
+
     private PagedCursor(EngineCall call, KeyEntry entry, byte tag, byte[] bound, bool reverse, bool isFromEnd)
         : base(call, call.KindOf(tag))
     {
@@ -39,7 +46,7 @@ internal sealed class PagedCursor : RecordCursor
         // writes many keys would hold a page of each.
         _isAdopting = isFromEnd && (call.IsReading
             ? !call.Direct.IsActive && call.KindOf(tag) is { IsScannedOften: true }
-            : !(call.Direct.IsActive && (call.Slicing == Slicing.Elements || entry.Elements!.IsSkipped)));
+            : !(call.Direct.IsActive && (call.Slicing == Slicing.Elements || call.Pages.IsMedium(entry))));
         _place = (bound, IsPassed: false);
     }
 
@@ -84,6 +91,8 @@ internal sealed class PagedCursor : RecordCursor
     public override void Resume(byte[] removed) => Seek(_reverse ? removed : [.. removed, 0]);
 
     public override void Retain() => _call.Pages.Retain(_entry.Elements!, _suffix, _state);
+
+    public override void Expect(long count) => _expected = count;
 
     public override bool Step() => Step(skipsTombstones: false);
 
@@ -149,7 +158,7 @@ internal sealed class PagedCursor : RecordCursor
     private bool TryEnterPage(byte[] bound)
     {
         bool isAtEnd = _reverse ? bound.AsSpan().SequenceCompareTo([_tag]) <= 0 : bound[0] != _tag;
-        if (isAtEnd || FindPage(_call, _entry, _tag, bound, _reverse) is not { } page)
+        if (isAtEnd || FindPage(bound) is not { } page)
         {
             return false;
         }
@@ -160,9 +169,21 @@ internal sealed class PagedCursor : RecordCursor
         }
 
         _isAdopting &= page.IsResident;
+        _expected = page.IsResident ? _expected : 0;
         (_page, _row) = (page, page.CountBefore(bound) - (_reverse ? 1 : 0));
         Seek(bound);
         return true;
+    }
+
+    private ElementPage? FindPage(byte[] bound)
+    {
+        if (_expected == 0 || _call.Direct.IsActive || !_call.Pages.IsMedium(_entry))
+        {
+            return FindPage(_call, _entry, _tag, bound, _reverse);
+        }
+
+        long bytesMax = _expected is null ? FirstBytes : _call.Needs.IsEmpty ? _call.Direct.Allowance : ElementPageCache.BytesAtLeast;
+        return FindPage(_call, _entry, _tag, bound, _reverse, (int)bytesMax, rows: (int)Math.Min(_expected ?? FirstRows, int.MaxValue));
     }
 
     /// <summary>Compares in the direction of the walk; the end of the tree comes last.</summary>

@@ -186,7 +186,7 @@ internal sealed class Preload(KeyspaceData data, ColdReader reader)
             bool isFull = LoadedBytes > data.Memory.WorkingBytes;
             bool isLeftOut = Replaced?.Contains(key.Hash) == true ||
                 (isFull && removed is not null && (Replaced ??= new ReplacedKeys(data, reader)).TryAdd(key, removed));
-            LoadedBytes += isLeftOut ? 0 : reader.Load(isFull ? key.HeadOnly() : key, Supplies).AccountedCost;
+            LoadedBytes += isLeftOut ? 0 : reader.Load(isFull ? key.HeadOnly() : data.Memory.ForCommand(key), Supplies).AccountedCost;
         }
 
         // Their sizes are unknown, so the budget is checked after each.

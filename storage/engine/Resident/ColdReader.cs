@@ -19,6 +19,7 @@ internal sealed class ColdReader : IDisposable
     private readonly ILogger _logger;
     private readonly ElementReader _elements;
     private readonly KeyPrefetcher _prefetcher;
+    private readonly CollectionPromotion _promotion;
     private readonly CallCounts _counts;
     private readonly BlockingCollection<Action> _requests = [];
     private readonly int _threadCount;
@@ -41,6 +42,7 @@ internal sealed class ColdReader : IDisposable
         _elements = new ElementReader(store, data.Room);
         Keys = new KeyReader(data, store, _elements);
         _prefetcher = new KeyPrefetcher(data, store, Keys);
+        _promotion = new CollectionPromotion(data, _elements);
         Expired = new ExpiredKeyScan(data, store, Keys);
         Streams = new ReplyStreams(store, _elements, data.Room);
         _logger = logger;
@@ -179,9 +181,6 @@ internal sealed class ColdReader : IDisposable
             }
 
             KeyEntry entry = Keys.Read(key);
-
-            // The ledger's sums have the size of the whole collection.
-            KeyEntry? whole = _data.Ledger is not null && entry.Elements is { IsSkipped: true } ? Keys.Read(key with { SkipsElements = false }) : null;
             lock (shard.Lock)
             {
                 if (shard.StoreVersion != epoch || shard.Find(key.Hash, key.Name) is not null)
@@ -194,10 +193,6 @@ internal sealed class ColdReader : IDisposable
                 if (_data.Purge.Hides(key))
                 {
                     entry = new KeyEntry(key.Name, key.Hash, key.Partition);
-                }
-                else if (whole is not null)
-                {
-                    _data.Ledger?.Relist(whole);
                 }
 
                 supplies?.Pin(entry);
@@ -458,7 +453,7 @@ internal sealed class ColdReader : IDisposable
                 _prefetcher.Load(request.Keys.AsSpan(i, Math.Min(left, KeyPrefetcher.KeysMax)), mayEvict);
             }
 
-            long bytes = Load(request.Keys[i], request.Supplies, mayEvict).AccountedCost;
+            long bytes = Load(_data.Memory.ForCommand(request.Keys[i]), request.Supplies, mayEvict).AccountedCost;
             request.Supplies.Bytes += CallSupplies.ItemBytes + bytes;
             meter.Add(bytes);
         }
@@ -478,7 +473,10 @@ internal sealed class ColdReader : IDisposable
                     throw new InsufficientMemoryException("The heap has no room for more pages of a collection.");
                 }
 
-                request.Supplies.Add(request.ElementPages[i], _elements.Read(request.ElementPages[i]));
+                ElementPageRequest wanted = request.ElementPages[i];
+                ElementPage page = _elements.Read(wanted);
+                request.Supplies.Add(wanted, page);
+                NoteRead(wanted.Entry, wanted.Elements, page.Rows.Length);
             }
         }
 
@@ -495,9 +493,19 @@ internal sealed class ColdReader : IDisposable
             ColdElement[] batch = request.Elements[from..to];
             request.Supplies.Bytes += LoadElements(Array.FindAll(batch, element => TryPin(element, request.Supplies)), mayEvict) +
                 batch.Sum(static element => CallSupplies.ItemBytes + (long)element.Suffix.Length);
+            Array.ForEach(batch, element => NoteRead(element.Entry, element.Elements, rows: 1));
         }
 
         return true;
+
+        // A call that reads on its own thread may be walking the collection.
+        void NoteRead(KeyEntry entry, Collection elements, int rows)
+        {
+            if (mayEvict)
+            {
+                _promotion.NoteRead(entry, elements, rows);
+            }
+        }
     }
 
     /// <summary>An element is pinned only now. While its request was queued, the pin would have kept what other calls loaded.</summary>

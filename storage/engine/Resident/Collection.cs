@@ -63,8 +63,11 @@ internal sealed class Collection(KeyTypeCatalog types, ElementTree? tree = null)
     /// <summary>Whether the store may have elements that the tree has not.</summary>
     public bool IsPaged { get; private set; }
 
-    /// <summary>Whether it is paged only because of <see cref="ColdKey.SkipsElements"/>.</summary>
-    public bool IsSkipped { get => field && IsPaged; private init; }
+    /// <summary>What calls have read of it since the clock hand last passed; see <see cref="CollectionPromotion"/>.</summary>
+    public long ReadCost { get; set; }
+
+    /// <summary>The <see cref="PayloadBytes"/> in the head row that it was read from; 0 if it had no element rows.</summary>
+    public long StoredBytes { get; set; }
 
     /// <summary>How many visible elements lie where, once the collection is paged.</summary>
     public CollectionRuns Runs => _runs ??= new CollectionRuns();
@@ -81,7 +84,7 @@ internal sealed class Collection(KeyTypeCatalog types, ElementTree? tree = null)
     /// <summary>Elements that stay in memory for calls that asked for them.</summary>
     public ElementPins Pins => _pins ??= new ElementPins();
 
-    /// <summary>Grows when the collection is emptied or restamped: what was read from the store before is no part of it.</summary>
+    /// <summary>Grows when the collection is emptied, restamped or promoted: what was read from the store before is no part of it.</summary>
     public int Generation { get; private set; }
 
     /// <summary>Grows when changed elements leave memory while <see cref="Scans"/> are under way: pages read before may
@@ -211,12 +214,11 @@ internal sealed class Collection(KeyTypeCatalog types, ElementTree? tree = null)
     public ref readonly ElementCounts Counts => ref _visible;
 
     /// <summary>A collection of which nothing is in memory yet.</summary>
-    public static Collection Paged(KeyTypeCatalog types, in CollectionRow row, bool isSkipped = false)
+    public static Collection Paged(KeyTypeCatalog types, in CollectionRow row)
     {
         var paged = new Collection(types)
         {
             IsPaged = true,
-            IsSkipped = isSkipped,
             _pagedBytes = row.PayloadBytes,
             DigestSum = row.DigestSum,
             HasCounters = row.HasCounters,
@@ -261,6 +263,9 @@ internal sealed class Collection(KeyTypeCatalog types, ElementTree? tree = null)
     /// <summary>Whether the store has no element that the tree has not either; only a collection that outgrew memory
     /// since it was last read can tell.</summary>
     public bool IsSurelyAbsent(ReadOnlySpan<byte> suffix) => _stored?.MayContain(HashOf(suffix)) == false;
+
+    /// <summary>Whether an element that is not in the tree lies where the tree has all records.</summary>
+    public bool IsInResidentRange(ReadOnlySpan<byte> suffix) => _residentRanges?.HasAllRecordsAt(suffix) == true;
 
     public RecordState Get(ReadOnlySpan<byte> suffix) =>
         Tree.Find(suffix) is { IsValid: true } at ? at.State : default;
@@ -331,6 +336,41 @@ internal sealed class Collection(KeyTypeCatalog types, ElementTree? tree = null)
         }
 
         ResidentRanges.Add(page.Low, page.High);
+    }
+
+    /// <summary>Makes a paged collection resident. It is not being written to the store.</summary>
+    /// <param name="rows">All that the store has of it.</param>
+    public void BecomeResident(StoredElement[] rows)
+    {
+        (_runs, _stored, _residentRanges) = (null, null, null);
+        int before = Tree.Count;
+        foreach ((byte[] suffix, RecordState state) in rows)
+        {
+            if (suffix[0] == StorageKeys.RunTag)
+            {
+                Runs.Ignore();
+            }
+            else if (!Tree.Find(suffix).IsValid)
+            {
+                Load(suffix, state, types.KindOf(suffix[0]) is { IsQueued: true });
+            }
+        }
+
+        for (ElementTree.Position at = Tree.First(); at.IsValid;)
+        {
+            byte[]? empty = at.IsEmpty ? at.Suffix : null;
+            if (empty is not null)
+            {
+                TakeOut(empty, at, at.Has(ElementMarks.Stored));
+            }
+
+            at = empty is null ? at.Next() : Tree.Seek(empty);
+        }
+
+        _takenCount = Math.Max(0, _takenCount + Tree.Count - before);
+        IsPaged = false;
+        Generation++;
+        NextDeadline = FindFirstDeadline();
     }
 
     /// <summary>Takes back a change of an element that a paged collection knew nothing of: knows nothing again.
@@ -513,6 +553,10 @@ internal sealed class Collection(KeyTypeCatalog types, ElementTree? tree = null)
                 if (at.IsVisible)
                 {
                     _residentRanges?.Exclude(suffix);
+                }
+                else if (!at.IsEmpty)
+                {
+                    ResidentRanges.LacksTombstones = true;
                 }
             }
         }
@@ -730,16 +774,19 @@ internal sealed class Collection(KeyTypeCatalog types, ElementTree? tree = null)
         }
         else if (deadline == NextDeadline && (!IsPaged || CountOf(StorageKeys.ElementDeadlineTag) == 0))
         {
-            ElementTree.Position first = Tree.Seek([StorageKeys.ElementDeadlineTag]);
-            while (first.IsValid && first.IsEmpty)
-            {
-                first = first.Next();
-            }
-
-            NextDeadline = first.IsValid && first.Tag == StorageKeys.ElementDeadlineTag
-                ? StorageKeys.DeadlineIn(first.SuffixBytes)
-                : Cell.NoDeadline;
+            NextDeadline = FindFirstDeadline();
         }
+    }
+
+    private long FindFirstDeadline()
+    {
+        ElementTree.Position first = Tree.Seek([StorageKeys.ElementDeadlineTag]);
+        while (first.IsValid && first.IsEmpty)
+        {
+            first = first.Next();
+        }
+
+        return first.IsValid && first.Tag == StorageKeys.ElementDeadlineTag ? StorageKeys.DeadlineIn(first.SuffixBytes) : Cell.NoDeadline;
     }
 
     private int CountThrough(long deadline) => Tree.Rank(StorageKeys.ElementDeadline(deadline + 1, []));

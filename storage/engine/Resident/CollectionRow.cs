@@ -8,6 +8,7 @@ namespace Marekvs.Storage.Engine.Resident;
 /// flags varint (1: some element is a counter, or once was) | n u8 | n x { tag u8, count varint } | digest u64 | payload bytes varint
 /// | under flag 2: a time before which no element expires, i64 | under flag 4: digest seed i64 | under flag 8: see Restamp
 /// | under flag 16: the origin of all counters, u32. Older programs ignore it, and drop it when they change the key.
+/// Flag 32 says that there are no rows of runs; older programs treat it likewise.
 /// </code>
 /// </summary>
 internal sealed record CollectionRow(
@@ -18,6 +19,7 @@ internal sealed record CollectionRow(
     private const int SeedFlag = 4;
     private const int RestampFlag = 8;
     private const int CounterOriginFlag = 16;
+    private const int NoRunsFlag = 32;
 
     /// <inheritdoc cref="Collection.DigestSeed"/>
     public long DigestSeed { get; init; }
@@ -30,6 +32,9 @@ internal sealed record CollectionRow(
 
     /// <summary>An estimate of the bytes in the suffixes and values of the element rows.</summary>
     public long PayloadBytes { get; init; }
+
+    /// <summary>Whether loading it as paged need not look for <see cref="CollectionRuns"/>.</summary>
+    public bool HasNoRuns { get; init; }
 
     /// <summary>Visible elements of all kinds.</summary>
     public long Elements => Counts.Sum(pair => pair.Count);
@@ -48,6 +53,7 @@ internal sealed record CollectionRow(
             DigestSeed = elements.DigestSeed,
             Restamp = elements.Restamp,
             CounterOrigin = elements.CounterOrigins.Sole,
+            HasNoRuns = !elements.HasRuns,
         };
     }
 
@@ -69,13 +75,15 @@ internal sealed record CollectionRow(
             DigestSeed = (flags & SeedFlag) != 0 ? reader.ReadInt64() : 0,
             Restamp = (flags & RestampFlag) != 0 ? Restamp.Read(row[reader.Position..]) : null,
             CounterOrigin = (flags & CounterOriginFlag) != 0 ? new Origin(new RecordReader(row[^sizeof(uint)..]).ReadUInt32()) : null,
+            HasNoRuns = (flags & NoRunsFlag) != 0,
         };
     }
 
     public void Write(RecordWriter row)
     {
         row.WriteLength((HasCounters ? CountersFlag : 0) | (NextDeadline != Cell.NoDeadline ? DeadlinesFlag : 0) |
-            (DigestSeed != 0 ? SeedFlag : 0) | (Restamp is null ? 0 : RestampFlag) | (CounterOrigin is null ? 0 : CounterOriginFlag));
+            (DigestSeed != 0 ? SeedFlag : 0) | (Restamp is null ? 0 : RestampFlag) | (CounterOrigin is null ? 0 : CounterOriginFlag) |
+            (HasNoRuns ? NoRunsFlag : 0));
         row.WriteByte((byte)Counts.Count);
         foreach ((byte tag, long count) in Counts)
         {

@@ -30,7 +30,7 @@ internal sealed class KeyPrefetcher(KeyspaceData data, IStore store, KeyReader r
         long bytes = 0;
         for (int i = 0; i < rows.Length && bytes < data.Memory.BytesMax / MemoryShare; i++)
         {
-            KeyEntry entry = reader.Decode(cold[i].Key, rows[i]);
+            KeyEntry entry = reader.Decode(data.Memory.ForCommand(cold[i].Key), rows[i]);
             bytes += entry.Cost;
             Admit(entry, cold[i].Version, mayEvict);
         }

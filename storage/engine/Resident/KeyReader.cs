@@ -15,8 +15,8 @@ internal sealed class KeyReader(KeyspaceData data, IStore store, ElementReader e
     /// <summary>Attempts to read a large value that checkpoints keep removing and writing again.</summary>
     private const int AttemptsMax = 8;
 
-    /// <summary>A smaller collection takes no more memory than one in its head row can.</summary>
-    private const int SkippedBytesMin = 2 * Limits.BundleBytesMax;
+    /// <summary>A collection of fewer rows, or their equivalent in bytes, is read about as fast as one of its pages.</summary>
+    private const int SkippedRowsMin = 64;
 
     private readonly ConcurrentQueue<RecordWriter> _sparePages = [];
 
@@ -145,15 +145,19 @@ internal sealed class KeyReader(KeyspaceData data, IStore store, ElementReader e
         Collection attach(Collection elements)
         {
             (elements.ObjectId, elements.Register, elements.DigestSum) = (objectId, register, summary.DigestSum);
-            (elements.DigestSeed, elements.Restamp) = (summary.DigestSeed, summary.Restamp);
+            (elements.DigestSeed, elements.Restamp, elements.StoredBytes) = (summary.DigestSeed, summary.Restamp, summary.PayloadBytes);
             return entry.Elements = elements;
         }
 
-        bool isLarge = data.NeedsPaging(summary.Elements, summary.PayloadBytes);
-        bool isSkipped = skipsElements && !isLarge && summary.PayloadBytes > SkippedBytesMin;
-        if (isLarge || isSkipped || !TryReadElements(entry, attach(new Collection(data.Types))))
+        bool isPaged = data.PagesEagerly || data.NeedsPaging(summary.Elements, summary.PayloadBytes) ||
+            (skipsElements && CollectionPromotion.CostOf(summary.Elements, summary.PayloadBytes) > SkippedRowsMin);
+        if (isPaged || !TryReadElements(entry, attach(new Collection(data.Types))))
         {
-            ReadRuns(entry, attach(Collection.Paged(data.Types, summary, isSkipped)));
+            Collection paged = attach(Collection.Paged(data.Types, summary));
+            if (!summary.HasNoRuns)
+            {
+                ReadRuns(entry, paged);
+            }
         }
     }
 

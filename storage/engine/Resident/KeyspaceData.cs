@@ -127,9 +127,19 @@ internal sealed class KeyspaceData
     /// <summary>Elements up to which a collection is resident as a whole.</summary>
     public int ResidentElementsMax { get; }
 
+    /// <summary>Whether checkpoints bundle nothing and every collection is loaded as paged, so that tests with little data meet promotions.</summary>
+    public bool PagesEagerly { get; init; }
+
     /// <summary>Whether elements are too many, or too large together, to be read or kept as a whole.</summary>
-    public bool NeedsPaging(long elements, long bytes) =>
-        elements > ResidentElementsMax || bytes > Math.Max(Limits.ResidentCollectionBytesMax, 256L * ResidentElementsMax);
+    public bool NeedsPaging(long elements, long bytes) => elements > ResidentElementsMax || bytes > ResidentBytesMax;
+
+    /// <summary>Whether a collection is paged, although it is small enough to be resident.</summary>
+    public bool IsMedium(Collection elements) => elements.IsPaged && !NeedsPaging(elements.Counts.Total, elements.PayloadBytes);
+
+    /// <summary>The size of a page that has all rows of such a collection, unless many are deleted.</summary>
+    public int LoadedWholeBytesMax => (int)Math.Min(int.MaxValue, 2 * (ResidentBytesMax + ((long)ResidentElementsMax * ElementReader.RowCost)));
+
+    private long ResidentBytesMax => Math.Max(Limits.ResidentCollectionBytesMax, 256L * ResidentElementsMax);
 
     /// <summary>Whether other nodes should send their commands to a key instead of caching it.</summary>
     public bool IsTooLargeToCache(KeyEntry? entry) => HasLargeValue(entry) || HasLargeCollection(entry);

@@ -115,6 +115,11 @@ internal sealed class MemoryBound(KeyspaceData data, long bytesMax)
         return shard.ResidentBytes > LimitOf(shard);
     }
 
+    /// <summary>The key to load for a command. While its shard is nearly full, a collection would displace others and soon be unloaded
+    /// itself, so only what is used of it is read. No lock is needed.</summary>
+    public ColdKey ForCommand(in ColdKey key) =>
+        data.ShardOf(key.Partition) is var shard && shard.ResidentBytes / 3 * 4 > LimitOf(shard) ? key with { SkipsElements = true } : key;
+
     /// <summary>Whether a shard holds so much, or so many changes, that a write must wait for a checkpoint.</summary>
     public bool IsExceeded(Shard shard)
     {
@@ -221,7 +226,9 @@ internal sealed class MemoryBound(KeyspaceData data, long bytesMax)
 
     private void Evict(Shard shard, KeyEntry entry, long limit)
     {
-        if (entry.Elements is { IsBundled: false } elements && !entry.IsFlushing && !entry.IsTouched &&
+        entry.Elements?.ReadCost = 0;
+        bool goesWhole = entry is { IsUsed: false, MayGo: true, Elements: { } unused } && data.IsMedium(unused);
+        if (entry.Elements is { IsBundled: false } elements && !goesWhole && !entry.IsFlushing && !entry.IsTouched &&
             (elements.IsPaged || data.NeedsPaging(elements.Tree.Count, elements.Tree.Bytes) || IsPinnedForLong(shard, entry, limit)))
         {
             Trim(shard, entry, elements, limit);
@@ -239,8 +246,7 @@ internal sealed class MemoryBound(KeyspaceData data, long bytesMax)
             shard.Account(entry);
         }
 
-        // A skipped collection is faster once it has been loaded again, whole.
-        if (entry is { IsUsed: true, Elements: not { IsSkipped: true } })
+        if (entry.IsUsed)
         {
             entry.IsUsed = false;
         }

@@ -16,6 +16,23 @@ internal sealed class ResidentRanges
     // Disjoint and within one kind each; the least recently used comes first.
     private readonly List<(Edge Low, Edge High)> _ranges = [];
 
+    /// <summary>Whether the store may have records in them that are not visible, and not in memory.</summary>
+    public bool LacksTombstones { get; set; }
+
+    /// <summary>Whether a lookup need not read the store either.</summary>
+    public bool HasAllRecordsAt(ReadOnlySpan<byte> suffix)
+    {
+        foreach ((Edge low, Edge high) in _ranges)
+        {
+            if (suffix.SequenceCompareTo(low.At) >= 0 && suffix.SequenceCompareTo(high.At) < 0)
+            {
+                return !LacksTombstones;
+            }
+        }
+
+        return false;
+    }
+
     /// <summary>The range that a walk enters at a bound, as a page without rows.</summary>
     public ElementPage? Find(byte[] bound, bool reverse)
     {
@@ -77,6 +94,7 @@ internal sealed class ResidentRanges
             if (row < rows.Length &&
                 (!rows[row].State.IsVisible || (hasRemovals && tree.Find(rows[row].Suffix) is { IsValid: true, IsVisible: false })))
             {
+                LacksTombstones |= !rows[row].State.IsVisible;
                 deleted++;
                 continue;
             }

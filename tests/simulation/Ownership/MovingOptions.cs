@@ -50,6 +50,7 @@ internal static class MovingOptions
             Nodes = random.Next(3, 6),
             RetainBytes = random.Next(3) == 0 ? 0 : options.RetainBytes,
             IsCold = seed % 5 == 2,
+            PromotesCollections = seed % 10 == 7,
             DefersApplies = seed % 7 < 4,
             StallsShards = seed % 7 < 2,
             GuardsStore = StoreGuard.Covers(seed),
