@@ -208,7 +208,11 @@ internal sealed class ConnectionLoop
                 return Step.Send;
             }
 
-            if (!await SendAsync() || step == Step.Close)
+            if (MayHoldReplies(step))
+            {
+                _buffers.Count(_unfinished);
+            }
+            else if (!await SendAsync() || step == Step.Close)
             {
                 return Step.Close;
             }
@@ -226,6 +230,10 @@ internal sealed class ConnectionLoop
             GoOn();
         }
     }
+
+    /// <summary>A read of the store is short, and a send for each command of a pipeline would cost as much.</summary>
+    private bool MayHoldReplies(Step step) =>
+        step == Step.Parked && _session.Ticket.AwaitsStore && _session.Pushes.Bytes == 0 && _session.Writer.Length < _session.Clients.Memory.PartBytes;
 
     /// <summary>Runs commands until what was read is used up or the loop has to do something else first.</summary>
     /// <returns>Next when all is used up.</returns>

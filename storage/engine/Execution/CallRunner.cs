@@ -584,7 +584,7 @@ internal sealed class CallRunner(
         {
             waits.Counts.AddParked(1);
             Interlocked.Increment(ref _coldCalls);
-            ticket.HasMissedKeys = call.Needs.HasKeys;
+            (ticket.AwaitsStore, ticket.HasMissedKeys) = (true, call.Needs.HasKeys);
             if (ticket.LoadsItself)
             {
                 ticket.PendingLoad = reader.Defer(call.Needs.For(ticket));

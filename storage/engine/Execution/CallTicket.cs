@@ -327,13 +327,16 @@ public sealed class CallTicket : IValueTaskSource, IKeyWaiter
     /// <summary>Whether the call was last parked for keys that the store has.</summary>
     public bool HasMissedKeys { get; internal set; }
 
+    /// <summary>Whether the call was last parked for a read of the store, and for nothing else.</summary>
+    public bool AwaitsStore { get; internal set; }
+
     /// <summary>Whether the call was last parked for keys that other nodes have, and keeps nobody waiting.</summary>
     public bool HasMissedCopies { get; internal set; }
 
     /// <summary>Parks the call; <see cref="Resume"/> ends it.</summary>
     internal void Park()
     {
-        HasMissedKeys = HasMissedCopies = false;
+        HasMissedKeys = HasMissedCopies = AwaitsStore = false;
         _source.Reset();
         _source.RunContinuationsAsynchronously = true;
         Volatile.Write(ref _state, Armed);
