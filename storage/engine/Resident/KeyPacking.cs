@@ -105,7 +105,9 @@ internal sealed class KeyPacking(KeyspaceData data)
     }
 
     private bool IsHot(Shard shard, KeyEntry entry) => !IsEager && shard.Hot.Count < _hotEntriesMax &&
-        (shard.Hot.Count < _fewEntries || entry.Version > 2 || entry is { Version: > 0, Elements: { IsBundled: true, Tree.Count: >= CostlyRecords } });
+        (entry.Version > 2 || (entry.Elements is { Tree.Count: >= CostlyRecords } elements
+            ? (shard.Hot.Count < _fewEntries || (entry.Version > 0 && elements.IsBundled)) && !data.Memory.IsNearlyFull(shard)
+            : shard.Hot.Count < _fewEntries));
 
     private void PackIdle(Shard shard, long now)
     {

@@ -117,8 +117,10 @@ internal sealed class MemoryBound(KeyspaceData data, long bytesMax)
 
     /// <summary>The key to load for a command. While its shard is nearly full, a collection would displace others and soon be unloaded
     /// itself, so only what is used of it is read. No lock is needed.</summary>
-    public ColdKey ForCommand(in ColdKey key) =>
-        data.ShardOf(key.Partition) is var shard && shard.ResidentBytes / 3 * 4 > LimitOf(shard) ? key with { SkipsElements = true } : key;
+    public ColdKey ForCommand(in ColdKey key) => IsNearlyFull(data.ShardOf(key.Partition)) ? key with { SkipsElements = true } : key;
+
+    /// <summary>Whether a shard holds three quarters of what it may; no lock is needed.</summary>
+    public bool IsNearlyFull(Shard shard) => shard.ResidentBytes / 3 * 4 > LimitOf(shard);
 
     /// <summary>Whether a shard holds so much, or so many changes, that a write must wait for a checkpoint.</summary>
     public bool IsExceeded(Shard shard)
