@@ -41,6 +41,23 @@ public sealed class KeyPrefetcherTests : IDisposable
     }
 
     [TestMethod]
+    [DataRow(true)]
+    [DataRow(false)]
+    public async Task CompactCollection_IsReadWithoutBeingUnpacked_AndCanBeChanged(bool isPipelined)
+    {
+        string fields = string.Join(' ', Enumerable.Range(0, 50).Select(i => $"f{i} v{i}"));
+        await using KeyspaceRunner runner = await OpenColdAsync(name => $"HSET {name} {fields}");
+        await ReadAheadAsync(runner, isPipelined ? Names : []);
+
+        Array.ForEach(Names, name => Assert.AreEqual("$2\r\nv7\r\n", runner.Run($"HGET {name} f7")));
+        Assert.AreEqual(0, runner.Keyspace.Data.EntryBytes);
+
+        Assert.AreEqual(Resp.Integer(1), runner.Run("HDEL k0 f7"));
+        await runner.ReopenAsync();
+        Assert.AreEqual((Resp.Integer(49), Resp.Integer(Names.Length)), (runner.Run("HLEN k0"), runner.Run("DBSIZE")));
+    }
+
+    [TestMethod]
     public async Task UnreadableKey_OfTheNextCommand_DoesNotFailThisOne()
     {
         await using KeyspaceRunner runner = await OpenColdAsync(name => $"SET {name} v");

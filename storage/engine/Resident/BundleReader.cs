@@ -19,6 +19,7 @@ internal sealed class BundleReader
 
     private KeyTypeCatalog _types = null!;
     private byte[] _bundle = [];
+    private int _length;
     private Section[] _sections = [];
     private ulong _newest;
     private uint _origin;
@@ -37,13 +38,15 @@ internal sealed class BundleReader
     /// <summary>The rows of all sections.</summary>
     public int Count { get; private set; }
 
+    public ReadOnlySpan<byte> Bundle => _bundle.AsSpan(0, _length);
+
     /// <summary>Copies a bundle and reads the headers of its sections.</summary>
     /// <exception cref="RecordFormatException">They do not add up.</exception>
     public BundleReader Open(KeyTypeCatalog types, ReadOnlySpan<byte> bundle)
     {
         Grow(ref _bundle, bundle.Length + BundleColumn.Padding);
         bundle.CopyTo(_bundle);
-        (_types, Count, _stringsEnd) = (types, 0, 1);
+        (_types, _length, Count, _stringsEnd) = (types, bundle.Length, 0, 1);
         (_newest, _origin) = ((ulong)NewestIn(bundle).UnixMilliseconds, BinaryPrimitives.ReadUInt32LittleEndian(bundle[sizeof(ulong)..]));
         int at = HeaderBytes;
         for (int i = 0; at != bundle.Length || i == 0; i++)

@@ -446,7 +446,7 @@ internal sealed class ColdReader : IDisposable
     private bool Fetch(ColdRequest request, bool mayEvict)
     {
         var meter = new HeapMeter(_data.Room);
-        for (int i = 0; i < request.Keys.Length && !request.Supplies.IsExhausted; i++)
+        for (int i = mayEvict && TryLoadPacked(request) ? 1 : 0; i < request.Keys.Length && !request.Supplies.IsExhausted; i++)
         {
             if (i % KeyPrefetcher.KeysMax == 0 && request.Keys.Length - i is > 1 and int left)
             {
@@ -505,6 +505,22 @@ internal sealed class ColdReader : IDisposable
             {
                 _promotion.NoteRead(entry, elements, rows);
             }
+        }
+    }
+
+    /// <summary>The only key of a call's first miss is not unpacked just to be pinned. If it is unloaded too soon, the next miss does that.</summary>
+    private bool TryLoadPacked(ColdRequest request)
+    {
+        if (request is not { Keys: [ColdKey key], Supplies.Misses: 1 })
+        {
+            return false;
+        }
+
+        _prefetcher.Load(request.Keys, mayEvict: true);
+        Shard shard = _data.ShardOf(key.Partition);
+        lock (shard.Lock)
+        {
+            return shard.Table.FindBlock(key.Hash, key.Name) != 0 && !_data.Unswept.IsStale(shard, key.Hash, key.Name);
         }
     }
 

@@ -83,6 +83,20 @@ internal static class ElementBundle
         }
     }
 
+    /// <summary>A read-only view, valid until the thread opens another bundle. Only the headers of the sections are validated.</summary>
+    /// <exception cref="RecordFormatException">They are damaged.</exception>
+    public static ElementTree View(KeyTypeCatalog types, ReadOnlySpan<byte> bundle)
+    {
+        try
+        {
+            return new ElementTree(BundleReader.OfThread.Open(types, bundle));
+        }
+        catch (Exception e) when (e is IndexOutOfRangeException or ArgumentException)
+        {
+            throw Damaged();
+        }
+    }
+
     /// <summary>The elements of a bundle, as they would be in rows of their own.</summary>
     /// <exception cref="RecordFormatException">The bundle is damaged.</exception>
     public static List<StoredElement> Read(KeyTypeCatalog types, ReadOnlySpan<byte> bundle)

@@ -32,7 +32,7 @@ internal sealed partial class ElementTree
     private const int EncodedBytesMax = 48 * 1024;
 
     /// <summary>The bundle of fewer elements is about as long as their packed block.</summary>
-    private const int MeasuredFrom = 16;
+    public const int MeasuredFrom = 16;
 
     private readonly BundleReader? _view;
     private byte[] _packed = PackedElements.Empty;
@@ -65,6 +65,9 @@ internal sealed partial class ElementTree
     /// <summary>That block, if there is one.</summary>
     public ReadOnlySpan<byte> Packed => _packed;
 
+    /// <summary>The bundle of a view; otherwise empty.</summary>
+    public ReadOnlySpan<byte> ViewedBundle => _view is null ? [] : _view.Bundle;
+
     /// <summary>About how much memory the elements take.</summary>
     public long Bytes => _root is null ? _packed.Length : _leaves.Bytes;
 
@@ -73,7 +76,7 @@ internal sealed partial class ElementTree
     {
         get
         {
-            bool areFew = Count is > 0 and <= Limits.BundledRecordsMax && Bytes <= EncodedBytesMax && _view is null;
+            bool areFew = Count is > 0 and <= Limits.BundledRecordsMax && Bytes <= EncodedBytesMax;
             ElementLeaf? leaf = areFew ? First().Leaf : null;
             while (leaf is { PackedBytes: not null })
             {
@@ -93,7 +96,8 @@ internal sealed partial class ElementTree
             return null;
         }
 
-        long bytes = IsPacked && Count < MeasuredFrom ? Bytes
+        long bytes = _view is not null ? _view.Bundle.Length
+            : IsPacked && Count < MeasuredFrom ? Bytes
             : Math.Abs(Bytes - _measured.Tree) > _measured.Tree / 4 ? BundleWriter.Encode(types, this).Length
             : _measured.Bundle * Bytes / _measured.Tree;
         return bytes <= Limits.BundleBytesMax ? bytes : null;

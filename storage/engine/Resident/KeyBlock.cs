@@ -313,7 +313,7 @@ internal sealed class KeyBlock(KeyTypeCatalog types)
         }
 
         _content.Clear();
-        _content.WriteBytes(BundleWriter.Encode(types, elements.Tree));
+        _content.WriteBytes(elements.Tree.ViewedBundle is { IsEmpty: false } viewed ? viewed : BundleWriter.Encode(types, elements.Tree));
         return (elements.Register.IsEmpty ? 0 : DotBytes) + _content.Length;
     }
 

@@ -30,9 +30,10 @@ internal sealed class KeyPrefetcher(KeyspaceData data, IStore store, KeyReader r
         long bytes = 0;
         for (int i = 0; i < rows.Length && bytes < data.Memory.BytesMax / MemoryShare; i++)
         {
-            KeyEntry entry = reader.Decode(data.Memory.ForCommand(cold[i].Key), rows[i]);
-            bytes += entry.Cost;
-            Admit(entry, cold[i].Version, mayEvict);
+            KeyEntry? view = mayEvict ? reader.View(cold[i].Key, rows[i]) : null;
+            KeyEntry entry = view ?? reader.Decode(data.Memory.ForCommand(cold[i].Key), rows[i]);
+            bytes += view is null ? entry.Cost : rows[i]!.Length;
+            Admit(entry, isView: view is not null, cold[i].Version, mayEvict);
         }
     }
 
@@ -55,13 +56,21 @@ internal sealed class KeyPrefetcher(KeyspaceData data, IStore store, KeyReader r
         }
     }
 
-    private void Admit(KeyEntry entry, long version, bool mayEvict)
+    /// <remarks>A view goes into a block as it is. Expanding and encoding it would cost several times the read.</remarks>
+    private void Admit(KeyEntry entry, bool isView, long version, bool mayEvict)
     {
         Shard shard = data.ShardOf(entry.Partition);
         lock (shard.Lock)
         {
-            if (data.Resident.AdmitIfCurrent(shard, entry, version, mayEvict) && mayEvict)
+            bool isCurrent = data.Resident.AdmitIfCurrent(shard, entry, version, mayEvict: false);
+            if (isView && entry.Index is not null && !shard.TryPack(entry))
             {
+                shard.Drop(entry);
+            }
+
+            if (isCurrent && mayEvict)
+            {
+                data.Memory.EvictExcess(shard);
                 data.Packing.PackRecent(shard);
             }
         }

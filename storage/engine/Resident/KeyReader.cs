@@ -43,6 +43,22 @@ internal sealed class KeyReader(KeyspaceData data, IStore store, ElementReader e
         return entry;
     }
 
+    /// <summary>Makes an entry that is only good for being packed at once: its elements are an <see cref="ElementBundle.View"/>.</summary>
+    /// <returns>Null unless the row is a bundle with enough elements to make that worthwhile.</returns>
+    public KeyEntry? View(in ColdKey key, ReadOnlySpan<byte> row)
+    {
+        if (row.IsEmpty || key.Name.Length > KeyBlock.NameBytesMax ||
+            HeadRow.Read(row) is not { TypeOrder: not null, Bundle.IsEmpty: false, Value.IsEmpty: true, HasLargeValue: false, PagedValues.IsEmpty: true } head ||
+            ElementBundle.View(data.Types, head.Bundle) is not { Count: >= ElementTree.MeasuredFrom } view)
+        {
+            return null;
+        }
+
+        var entry = new KeyEntry(key.Name, key.Hash, key.Partition) { Elements = Collection.Bundled(data.Types, view, RegisterOf(head), head.HasCounters) };
+        (entry.IsCounted, entry.StoredAttention) = (true, entry.Attention);
+        return entry.HasContent && entry.Elements.IsSimple ? entry : null;
+    }
+
     /// <summary>Type and deadline of a key that the store counts.</summary>
     /// <exception cref="StorageException">The store failed.</exception>
     public StoredKey? FindKeyRow(in ColdKey key) =>
@@ -99,6 +115,8 @@ internal sealed class KeyReader(KeyspaceData data, IStore store, ElementReader e
     private static StoredKey? Describe(ulong hash, byte[] name, ReadOnlySpan<byte> row) =>
         HeadRow.Read(row) is { TypeOrder: byte type } head ? new StoredKey(hash, name, KeyHash.PartitionOf(hash), type, head.Deadline) : null;
 
+    private static RecordState RegisterOf(in HeadRow head) => head.Register.IsEmpty ? default : RecordState.Read(head.Register);
+
     /// <returns>False if its large value is gone.</returns>
     private bool TryFill(KeyEntry entry, in HeadRow head, in ColdKey key)
     {
@@ -132,7 +150,7 @@ internal sealed class KeyReader(KeyspaceData data, IStore store, ElementReader e
 
     private void ReadCollection(KeyEntry entry, in HeadRow head, bool skipsElements)
     {
-        RecordState register = head.Register.IsEmpty ? default : RecordState.Read(head.Register);
+        RecordState register = RegisterOf(head);
         if (head.ObjectId == 0)
         {
             entry.Elements = head.Bundle.IsEmpty ? new Collection(data.Types) { Register = register } : ReadBundle(head, register);
