@@ -108,6 +108,29 @@ public sealed class BlockSlabsTests
         }
     }
 
+    /// <summary>Growing collections pass through all sizes, and leave a slab of each behind.</summary>
+    [TestMethod]
+    [DataRow(0)]
+    [DataRow(5)]
+    public void TryJoin_OnlySlabOfEachSizeNearlyFree_ReturnsItsMemory(int blocksLeft)
+    {
+        long usedBytes = 0;
+        for (int size = 512; size <= BlockSlabs.BlockBytesMax; size += 64)
+        {
+            List<uint> blocks = [.. Enumerable.Range(0, 200).Select(_ => _slabs.TryAllocate(size))];
+            blocks[..^blocksLeft].ForEach(_slabs.Free);
+            usedBytes += blocksLeft * size;
+        }
+
+        int moved = 0;
+        while (_slabs.TryJoin((_, _) => moved++))
+        {
+            Assert.IsLessThanOrEqualTo(57 * blocksLeft, moved);
+        }
+
+        Assert.AreEqual(usedBytes, _slabs.TouchedBytes);
+    }
+
     [TestMethod]
     public void Block_OnceFreed_CannotBeUsed()
     {

@@ -13,7 +13,7 @@ namespace Marekvs.Storage.Engine.Resident;
 /// </summary>
 /// <remarks>What is free is overwritten and checked, so that a use after free is an error and no wrong answer. In use a
 /// block never has <see cref="Freed"/> in its second four bytes.</remarks>
-internal sealed unsafe class BlockSlabs
+internal sealed unsafe partial class BlockSlabs
 {
     /// <summary>The largest block.</summary>
     public const int BlockBytesMax = 4096;
@@ -32,10 +32,18 @@ internal sealed unsafe class BlockSlabs
     private const int LeastBytes = 16;
 
     /// <summary>Memory is noted as used in steps of so many bytes.</summary>
-    private const int StepBits = 16;
+    private const int StepBits = 12;
 
     /// <summary>A slab is sparse if one in so many of its blocks is free.</summary>
     private const int SparseShare = 8;
+
+    /// <summary>Even the only slab of a size is replaced if one in so many of its touched bytes is free. There are over a hundred sizes
+    /// in each shard, and growing keys pass through them all.</summary>
+    private const int ReplacedShare = 4;
+    private const int ReplacedBytesMin = 8 * 1024;
+
+    /// <summary>MADV_DONTNEED of madvise(2).</summary>
+    private const int DropPages = 4;
 
     private const int MovesPerStep = 2000;
 
@@ -64,6 +72,9 @@ internal sealed unsafe class BlockSlabs
 
     /// <summary>Slabs in use.</summary>
     public int Slabs { get; private set; }
+
+    /// <summary>The memory that blocks have ever used in those slabs. The rest of a slab is only address space.</summary>
+    public long TouchedBytes => _slabs.Sum(static slab => (long)slab.Begun);
 
     /// <summary>What a block for so many bytes takes.</summary>
     public static int SizeFor(int bytes) => bytes <= FineBytesMax
@@ -156,7 +167,7 @@ internal sealed unsafe class BlockSlabs
         }
     }
 
-    /// <summary>Moves some blocks of a sparse slab into the others of its size, and frees it after the last.</summary>
+    /// <summary>Moves some blocks of a sparse slab into the others of its size or a new one, and frees it after the last.</summary>
     /// <param name="move">Is told the old and the new number of a block that was copied; the old one is freed
     /// then.</param>
     /// <returns>False when no slab is worth it.</returns>
@@ -203,23 +214,29 @@ internal sealed unsafe class BlockSlabs
         return true;
     }
 
-    /// <returns>The emptiest slab of some size whose blocks fit into the others; 0 if there is none.</returns>
+    /// <returns>The emptiest slab of some size whose blocks fit into the others, or one that is worth replacing; 0 if there is none.</returns>
     private int FindSparse()
     {
         foreach (int first in _open)
         {
             int capacity = first == 0 ? 0 : SlabBytes / _slabs[first].Size;
-            (int least, long free) = (first, 0);
+            (int least, int replaced, long free) = (first, 0, 0);
             for (int index = first; index != 0; index = _slabs[index].Next)
             {
                 free += capacity - _slabs[index].Used;
                 least = _slabs[index].Used < _slabs[least].Used ? index : least;
+                replaced = _slabs[index].IsWasteful ? index : replaced;
             }
 
             if (least != 0 && free >= capacity && capacity - _slabs[least].Used >= capacity / SparseShare &&
                 (least != first || _slabs[first].Next != 0))
             {
                 return least;
+            }
+
+            if (replaced != 0)
+            {
+                return replaced;
             }
         }
 
@@ -241,6 +258,10 @@ internal sealed unsafe class BlockSlabs
         slab = default;
     }
 
+    [LibraryImport("libc", EntryPoint = "madvise")]
+    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
+    private static partial int Advise(nuint start, nuint length, int advice);
+
     private int Open(int size)
     {
         int index = _unused != 0 ? _unused : _count;
@@ -257,6 +278,13 @@ internal sealed unsafe class BlockSlabs
         catch (OutOfMemoryException)
         {
             return 0;
+        }
+
+        if (OperatingSystem.IsLinux())
+        {
+            // The C library may have reused resident memory.
+            nuint page = (nuint)Environment.SystemPageSize;
+            _ = Advise(((nuint)start + page - 1) & ~(page - 1), SlabBytes - page, DropPages);
         }
 
         if (index == _slabs.Length)
@@ -342,5 +370,7 @@ internal sealed unsafe class BlockSlabs
         public int Next;
 
         public readonly bool IsFull => Free == 0 && Begun + Size > SlabBytes;
+
+        public readonly bool IsWasteful => Begun - (Used * Size) >= Math.Max(ReplacedBytesMin, Begun / ReplacedShare);
     }
 }
