@@ -433,7 +433,7 @@ internal static class SettingTable
 
     public static readonly Setting<int> ResidentElements = new(
         "memory.residentElements", "MAREKVS_RESIDENT_ELEMENTS", "4096", Number(16, 10_000_000),
-        "Collections up to this many elements are held in memory as a whole, unless they exceed 256 bytes times this number (at least 1 MiB).");
+        "Collections up to this many elements can be held in memory as a whole, unless they exceed 256 bytes times this number (at least 1 MiB).");
 
     public static readonly Setting<int> ReaderThreads = new(
         "memory.readerThreads", "MAREKVS_READER_THREADS", "4", Number(1, 256),

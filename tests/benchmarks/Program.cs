@@ -43,6 +43,7 @@ const string Usage = """
                   --garnet PROGRAM       also measure this garnet-server
       cold      throughput, CPU time, p99 latency and peak memory on data larger than memory, compared with Kvrocks
                   --scale 100            percentage of 4 million writes; 1000 is ten times the size
+                  --data strings         or collections: 5,000 of each type, with 200 to 300 elements
                   --memory 128           the node's memory.max and Kvrocks's block cache, in MB
                   --kvrocks PROGRAM      path of kvrocks, if it is not on PATH
       json      JSON.GET and JSON.SET on documents of 1 KB and 100 KB, compared with Kvrocks
