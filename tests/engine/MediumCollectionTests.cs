@@ -38,14 +38,15 @@ public sealed class MediumCollectionTests : IDisposable
     [DataRow("ZADD k # #~", "ZREVRANGE k 0 9 WITHSCORES", 12, 2)]
     [DataRow("ZADD k # #~", "ZRANK k 200~", Elements + 2, 3)]
     [DataRow("ZADD k # #~", "ZPOPMIN k", 19, 3)]
-    [DataRow("XADD k #-1 f ~", "XADD k * f v", 6, 3)]
-    [DataRow("XADD k #-1 f ~", "XREVRANGE k + - COUNT 5", 23, 4)]
+    [DataRow("XADD k #-1 f #~", "XADD k * f v", 6, 3)]
+    [DataRow("XADD k #-1 f #~", "XREVRANGE k + - COUNT 5", 23, 4)]
     public async Task Command_ReadsWhatItNeeds_AndAnswersAsInMemory(string fill, string command, int rowsMax, int missesMax)
     {
         await using KeyspaceRunner runner = Open(fill);
         runner.Run("COPY k copy");
         string expected = runner.Run(Expand(command).Replace(" k", " copy", StringComparison.Ordinal));
         await UnloadAsync(runner, isFull: true);
+        Assert.IsGreaterThan(Elements, _store.Count, "a row for each element");
         (long rows, long misses) = (_store.RowsRead, runner.Keyspace.Statistics.ColdCalls);
 
         Assert.AreEqual(expected, runner.Run(Expand(command)));
@@ -101,11 +102,26 @@ public sealed class MediumCollectionTests : IDisposable
         Assert.AreEqual(Resp.Integer(0), runner.Run("HEXISTS k f1"));
     }
 
+    [TestMethod]
+    public async Task EndsOfAStream_AreKeptByReaders_AndCounted()
+    {
+        await using KeyspaceRunner runner = Open("XADD k #-1 f #~");
+        await UnloadAsync(runner, isFull: true);
+        runner.Run("XLEN k");
+        long bytes = runner.ResidentBytes;
+        string newest = runner.Run("XREVRANGE k + - COUNT 1");
+        long rows = _store.RowsRead;
+
+        Assert.AreEqual(newest, runner.Run("XREVRANGE k + - COUNT 1"));
+        Assert.AreEqual(rows, _store.RowsRead);
+        Assert.IsGreaterThan(bytes + (2 * Padding.Length), runner.ResidentBytes);
+    }
+
     /// <summary>Each run of XADD has another ID, so looking that up would never help.</summary>
     [TestMethod]
     public async Task Appends_ToAPagedStream_ReadOnlyOnce()
     {
-        await using KeyspaceRunner runner = Open("XADD k #-1 f ~", new RunnerSettings(ResidentElementsMax: 100));
+        await using KeyspaceRunner runner = Open("XADD k #-1 f #~", new RunnerSettings(ResidentElementsMax: 100));
         await UnloadAsync(runner, isFull: false);
         runner.Run("XADD k * f v");
 

@@ -70,6 +70,13 @@ internal sealed class CallPages(KeyspaceData data, ColdReader reader, ColdNeeds 
         }
     }
 
+    /// <summary>Keeps a page in its collection. It is counted now, because a read never commits the key.</summary>
+    public void Adopt(KeyEntry entry, ElementPage page)
+    {
+        entry.Elements!.Adopt(page);
+        data.ShardOf(entry.Partition).Account(entry);
+    }
+
     /// <summary>Loads the elements that a call which <see cref="ReadsAtOnce"/> has missed.</summary>
     /// <returns>Whether there were any, so that it has to run again.</returns>
     public bool LoadMissing()

@@ -23,6 +23,7 @@ internal sealed class PagedCursor : RecordCursor
     private readonly KeyEntry _entry;
     private readonly byte _tag;
     private readonly bool _reverse;
+    private readonly bool _isFromEnd;
     private ElementTree.Position _resident;
 
     // Where the walk continues, for when another walk has loaded elements and so invalidated the position.
@@ -40,7 +41,7 @@ internal sealed class PagedCursor : RecordCursor
     private PagedCursor(EngineCall call, KeyEntry entry, byte tag, byte[] bound, bool reverse, bool isFromEnd)
         : base(call, call.KindOf(tag))
     {
-        (_call, _entry, _tag, _reverse) = (call, entry, tag, reverse);
+        (_call, _entry, _tag, _reverse, _isFromEnd) = (call, entry, tag, reverse, isFromEnd);
 
         // A command that removes many elements by name would adopt page after page, and never reach its limit. One that
         // writes many keys would hold a page of each.
@@ -92,7 +93,12 @@ internal sealed class PagedCursor : RecordCursor
 
     public override void Retain() => _call.Pages.Retain(_entry.Elements!, _suffix, _state);
 
-    public override void Expect(long count) => _expected = count;
+    /// <remarks>A reader keeps one element at an end too: streams look at both ends before each walk.</remarks>
+    public override void Expect(long count)
+    {
+        _expected = count;
+        _isAdopting |= count == 1 && _isFromEnd && _page is null && !_call.Direct.IsActive && _call.Pages.IsMedium(_entry);
+    }
 
     public override bool Step() => Step(skipsTombstones: false);
 
@@ -165,7 +171,7 @@ internal sealed class PagedCursor : RecordCursor
 
         if (_isAdopting && page is { IsResident: false, Rows.Length: <= RowsAdoptedMax } && _call.Needs.IsEmpty)
         {
-            _entry.Elements!.Adopt(page);
+            _call.Pages.Adopt(_entry, page);
         }
 
         _isAdopting &= page.IsResident;
