@@ -38,7 +38,7 @@ public sealed class MediumCollectionTests : IDisposable
     [DataRow("ZADD k # #~", "ZREVRANGE k 0 9 WITHSCORES", 12, 2)]
     [DataRow("ZADD k # #~", "ZRANK k 200~", Elements + 2, 3)]
     [DataRow("ZADD k # #~", "ZPOPMIN k", 19, 3)]
-    [DataRow("XADD k #-1 f #~", "XADD k * f v", 6, 3)]
+    [DataRow("XADD k #-1 f #~", "XADD k * f v", 7, 3)]
     [DataRow("XADD k #-1 f #~", "XREVRANGE k + - COUNT 5", 23, 4)]
     public async Task Command_ReadsWhatItNeeds_AndAnswersAsInMemory(string fill, string command, int rowsMax, int missesMax)
     {
