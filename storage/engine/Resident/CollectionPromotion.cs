@@ -61,5 +61,5 @@ internal sealed class CollectionPromotion(KeyspaceData data, ElementReader reade
 
     private bool MayPromote(KeyEntry entry, Collection elements) =>
         entry is { IsDropped: false, IsFlushing: false, Doubt: null } && entry.Elements == elements && data.IsMedium(elements) &&
-        elements.Hidden is null && data.RangeSweeps.Find(entry.Name) is null;
+        elements.PayloadBytes <= data.Memory.WorkingBytes && elements.Hidden is null && data.RangeSweeps.Find(entry.Name) is null;
 }
