@@ -117,6 +117,29 @@ public sealed class MediumCollectionTests : IDisposable
         Assert.IsGreaterThan(bytes + (2 * Padding.Length), runner.ResidentBytes);
     }
 
+    /// <summary>A paged collection stores only a lower bound of its next deadline, and a resident one knows it exactly.</summary>
+    [TestMethod]
+    public async Task FieldOnDisk_Expires_AfterAnEarlierDeadlineWasRemovedWhilePaged()
+    {
+        await using KeyspaceRunner runner = Open("HSET k f# #~");
+        runner.Run("HPEXPIRE k 10000 FIELDS 1 f1");
+        runner.Run("HPEXPIRE k 50000 FIELDS 1 f2");
+        await UnloadAsync(runner, isFull: true);
+        runner.Run("HDEL k f1");
+        await UnloadAsync(runner, isFull: false);
+        int rows = _store.Count;
+
+        for (int round = 0; round < 4; round++)
+        {
+            runner.Advance(20_000);
+            await runner.Keyspace.TickAsync();
+            await UnloadAsync(runner, isFull: false);
+        }
+
+        Assert.AreEqual(rows - 3, _store.Count, "the field, its deadline and the key's deadline row are gone");
+        Assert.Contains("h hexpired k", runner.TakeEvents());
+    }
+
     /// <summary>Each run of XADD has another ID, so looking that up would never help.</summary>
     [TestMethod]
     public async Task Appends_ToAPagedStream_ReadOnlyOnce()

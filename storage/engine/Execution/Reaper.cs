@@ -209,6 +209,12 @@ internal sealed class Reaper(
                 EngineCall call = calls[shard.Index];
                 call.Begin(Moment.At(now), default, readOnly: false, _ticket);
                 isRemoved = entry.HasContent && TryReap(call, shard, entry, now) && !entry.HasContent;
+                if (entry.IsCounted && entry.Attention > entry.StoredAttention)
+                {
+                    // The row was only a lower bound. The next checkpoint moves it.
+                    shard.MarkDirty(entry);
+                }
+
                 call.Notices.Tell(call.Session, hasFlushed: false);
             }
         }

@@ -137,25 +137,23 @@ internal sealed class KeyReader(KeyspaceData data, IStore store, ElementReader e
         }
 
         entry.HasLargeValueRow = head.HasLargeValue;
-        if (head.HasCollection)
-        {
-            ReadCollection(entry, head, key.SkipsElements);
-        }
+        long nextDeadline = head.HasCollection ? ReadCollection(entry, head, key.SkipsElements) : Cell.NoDeadline;
 
         // Content that was hidden when the row was written is visible now, but is counted only from the key's next change on.
         entry.IsCounted = head.TypeOrder is not null && entry.HasContent;
-        entry.StoredAttention = entry.IsCounted ? entry.Attention : Cell.NoDeadline;
+        entry.StoredAttention = entry.IsCounted ? Math.Min(entry.Attention, nextDeadline) : Cell.NoDeadline;
         return true;
     }
 
-    private void ReadCollection(KeyEntry entry, in HeadRow head, bool skipsElements)
+    /// <returns>The next deadline of an element, as the head row has it. That is only a lower bound if it was written while paged.</returns>
+    private long ReadCollection(KeyEntry entry, in HeadRow head, bool skipsElements)
     {
         RecordState register = RegisterOf(head);
         if (head.ObjectId == 0)
         {
             entry.Elements = head.Bundle.IsEmpty ? new Collection(data.Types) { Register = register } : ReadBundle(head, register);
             entry.Elements.DigestSum = new RecordDigests(data.Types).SumOf(entry);
-            return;
+            return Cell.NoDeadline;
         }
 
         CollectionRow summary = CollectionRow.Read(head.Summary);
@@ -177,6 +175,8 @@ internal sealed class KeyReader(KeyspaceData data, IStore store, ElementReader e
                 ReadRuns(entry, paged);
             }
         }
+
+        return summary.NextDeadline;
     }
 
     private Collection ReadBundle(in HeadRow head, in RecordState register) =>
