@@ -43,8 +43,9 @@ internal sealed class CollectionPromotion(KeyspaceData data, ElementReader reade
             }
 
             (elements.ReadCost, version) = (0, shard.StoreVersion);
+            long bytesMax = ElementPageCache.BytesAtLeast + (2 * (elements.PayloadBytes + (elements.Counts.Total * ElementReader.RowCost)));
             request = new ElementPageRequest(
-                entry, elements, elements.Generation, elements.TrimVersion, Tag: 0, Bound: [], Reverse: false, data.LoadedWholeBytesMax, [StorageKeys.BehindAllTags]);
+                entry, elements, elements.Generation, elements.TrimVersion, Tag: 0, Bound: [], Reverse: false, int.CreateSaturating(bytesMax), [StorageKeys.BehindAllTags]);
         }
 
         ElementPage page = reader.Read(request);

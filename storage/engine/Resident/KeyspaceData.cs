@@ -131,15 +131,11 @@ internal sealed class KeyspaceData
     public bool PagesEagerly { get; init; }
 
     /// <summary>Whether elements are too many, or too large together, to be read or kept as a whole.</summary>
-    public bool NeedsPaging(long elements, long bytes) => elements > ResidentElementsMax || bytes > ResidentBytesMax;
+    public bool NeedsPaging(long elements, long bytes) =>
+        elements > ResidentElementsMax || bytes > Math.Max(Limits.ResidentCollectionBytesMax, 256L * ResidentElementsMax);
 
     /// <summary>Whether a collection is paged, although it is small enough to be resident.</summary>
     public bool IsMedium(Collection elements) => elements.IsPaged && !NeedsPaging(elements.Counts.Total, elements.PayloadBytes);
-
-    /// <summary>The size of a page that has all rows of such a collection, unless many are deleted.</summary>
-    public int LoadedWholeBytesMax => (int)Math.Min(int.MaxValue, 2 * (ResidentBytesMax + ((long)ResidentElementsMax * ElementReader.RowCost)));
-
-    private long ResidentBytesMax => Math.Max(Limits.ResidentCollectionBytesMax, 256L * ResidentElementsMax);
 
     /// <summary>Whether other nodes should send their commands to a key instead of caching it.</summary>
     public bool IsTooLargeToCache(KeyEntry? entry) => HasLargeValue(entry) || HasLargeCollection(entry);
