@@ -674,7 +674,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         }
 
         _learner.Dispose();
-        _reader.Dispose();
+        await _reader.DisposeAsync().ConfigureAwait(false);
         _data.Digests.Dispose();
         _syncer.Dispose();
         _journal.Dispose();

@@ -1,6 +1,8 @@
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Modules.Strings;
+using Marekvs.Storage.Engine.Resident;
 using Marekvs.Testing;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Marekvs.Storage.Engine.Tests;
 
@@ -35,5 +37,22 @@ public sealed class CloseTests
         {
             Assert.AreEqual($":{value.Length}\r\n", runner.Run($"STRLEN k{i}"));
         }
+    }
+
+    /// <summary>Background work continues on the thread that has read for it, and so does a shutdown that awaits that work.</summary>
+    [TestMethod]
+    public async Task ColdReader_ClosedOnItsOwnThread_FinishesItsRequestsAndEnds()
+    {
+        await using var runner = new KeyspaceRunner(new StringsModule());
+        var reader = new ColdReader(runner.Keyspace.Data, runner.Store, new CallCounts(), threads: 1, isInline: false, NullLogger.Instance);
+        var closing = new TaskCompletionSource<Task>(TaskCreationOptions.RunContinuationsAsynchronously);
+        bool isNextRead = false;
+        reader.Ask(read: static () => { }, done: () => closing.SetResult(reader.DisposeAsync().AsTask()));
+        reader.Ask(read: () => isNextRead = true, done: static () => { });
+
+        reader.Begin();
+
+        await closing.Task.Unwrap().WaitAsync(Eventually.Patience);
+        Assert.IsTrue(isNextRead);
     }
 }

@@ -13,7 +13,7 @@ namespace Marekvs.Storage.Engine.Resident;
 /// Brings data from the store into memory on threads of its own, so that no thread that serves sockets ever waits for
 /// a disk. A request belongs to a parked call, which runs again when all it asked for is there.
 /// </summary>
-internal sealed class ColdReader : IDisposable
+internal sealed class ColdReader : IDisposable, IAsyncDisposable
 {
     private readonly KeyspaceData _data;
     private readonly ILogger _logger;
@@ -317,6 +317,17 @@ internal sealed class ColdReader : IDisposable
     /// <summary>The element rows of a key from a suffix on; the lock of the key is held.</summary>
     /// <exception cref="StorageException">The store failed.</exception>
     public IEnumerable<StoredElement> ReadFrom(KeyEntry entry, byte[] suffix) => _elements.ReadAll(entry, suffix);
+
+    /// <summary>Safe on its own threads, which continue whatever awaited a read. <see cref="Dispose"/> would wait for itself there.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        if (_threads.Contains(Thread.CurrentThread))
+        {
+            await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        }
+
+        Dispose();
+    }
 
     public void Dispose()
     {
