@@ -1,14 +1,13 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
-using System.Runtime.InteropServices;
+using Marekvs.Storage.Engine.Journal;
 
 namespace Marekvs.Storage.Engine;
 
 /// <summary>The file pages of the loaded assemblies. Startup maps about 45 MB of them, of which a running node uses a part.</summary>
-internal static partial class AssemblyPages
+internal static class AssemblyPages
 {
     private const string MappingsPath = "/proc/self/smaps";
-    private const int DontNeed = 4;
 
     /// <summary>Removes them from the resident set, on Linux. They stay in the page cache, so the next use is a minor fault.</summary>
     /// <remarks>The same call would erase private data. So it covers only read-only mappings without modified pages, of assemblies that
@@ -21,7 +20,7 @@ internal static partial class AssemblyPages
         {
             foreach ((nuint start, nuint end) in FindUnmodified(File.ReadLines(MappingsPath), files))
             {
-                _ = Advise(start, end - start, DontNeed);
+                MemoryAdvice.Give(start, end - start, MemoryAdvice.DontNeed);
             }
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
@@ -59,8 +58,4 @@ internal static partial class AssemblyPages
     }
 
     private static nuint Parse(string address) => nuint.Parse(address, NumberStyles.HexNumber, CultureInfo.InvariantCulture);
-
-    [LibraryImport("libc", EntryPoint = "madvise")]
-    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
-    private static partial int Advise(nuint start, nuint length, int advice);
 }

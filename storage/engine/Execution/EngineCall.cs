@@ -824,10 +824,10 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
         }
 
         bool isValue = SeenUnswept(source) is { } entry && _data.LargeKeys.IsMoved(entry.Value.Length, _data.Memory.BytesMax) && ValueMove.CanMove(_data, entry);
-        bool isSkipped = Direct.IsActive && SeenUnswept(source) is { Elements.IsPaged: true, Value.IsVisible: false };
+        bool isCostlyToCopy = Direct.IsActive && SeenUnswept(source) is { Elements.IsPaged: true, Value.IsVisible: false };
 
         // Redis replicas get a change key by key, in no order, so a RENAME has to be all of it.
-        if (!(isValue || isSkipped || IsLarge(source)) || Flushes.HasAny || (_data.Moves.HasReplicas() && (_runsCommands || !_effects.IsEmpty)) ||
+        if (!(isValue || isCostlyToCopy || IsLarge(source)) || Flushes.HasAny || (_data.Moves.HasReplicas() && (_runsCommands || !_effects.IsEmpty)) ||
             StoredName.SpaceOf(StoredNameOf(source)) != StoredName.SpaceOf(StoredNameOf(destination)))
         {
             return false;

@@ -18,10 +18,6 @@ internal sealed unsafe partial class MappedFile : IDisposable
     // Windows renames an open file only if it was opened with FileShare.Delete.
     private const FileShare Sharing = FileShare.Read | FileShare.Delete;
 
-    // Advice of madvise(2): give shared pages back to the page cache, which keeps what was written; make pages present.
-    private const int Unmap = 4;
-    private const int PopulateForWriting = 23;
-
     // Errors of posix_fallocate(3).
     private const int Interrupted = 4;
     private const int NotSupported = 95;
@@ -111,7 +107,7 @@ internal sealed unsafe partial class MappedFile : IDisposable
             }
 
             HeapRoom.OfProcess.Pace(to - from);
-            Advise(from, to, PopulateForWriting);
+            Advise(from, to, MemoryAdvice.PopulateForWriting);
             _present = to;
         }
 
@@ -145,7 +141,7 @@ internal sealed unsafe partial class MappedFile : IDisposable
         long last = Math.Min(to, Length) & ~(PageBytes - 1);
         if (first < last)
         {
-            Advise(first, last, Unmap);
+            Advise(first, last, MemoryAdvice.DontNeed);
         }
     }
 
@@ -224,13 +220,9 @@ internal sealed unsafe partial class MappedFile : IDisposable
     {
         if (OperatingSystem.IsLinux())
         {
-            _ = AdviseMemory(Start + from, (nuint)(to - from), advice);
+            MemoryAdvice.Give((nuint)(Start + from), (nuint)(to - from), advice);
         }
     }
-
-    [LibraryImport("libc", EntryPoint = "madvise")]
-    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
-    private static partial int AdviseMemory(void* start, nuint length, int advice);
 
     [LibraryImport("libc", EntryPoint = "posix_fallocate")]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]

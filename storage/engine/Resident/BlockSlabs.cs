@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using Marekvs.Abstractions;
+using Marekvs.Storage.Engine.Journal;
 
 namespace Marekvs.Storage.Engine.Resident;
 
@@ -13,7 +14,7 @@ namespace Marekvs.Storage.Engine.Resident;
 /// </summary>
 /// <remarks>What is free is overwritten and checked, so that a use after free is an error and no wrong answer. In use a
 /// block never has <see cref="Freed"/> in its second four bytes.</remarks>
-internal sealed unsafe partial class BlockSlabs
+internal sealed unsafe class BlockSlabs
 {
     /// <summary>The largest block.</summary>
     public const int BlockBytesMax = 4096;
@@ -41,9 +42,6 @@ internal sealed unsafe partial class BlockSlabs
     /// in each shard, and growing keys pass through them all.</summary>
     private const int ReplacedShare = 4;
     private const int ReplacedBytesMin = 8 * 1024;
-
-    /// <summary>MADV_DONTNEED of madvise(2).</summary>
-    private const int DropPages = 4;
 
     private const int MovesPerStep = 2000;
 
@@ -258,10 +256,6 @@ internal sealed unsafe partial class BlockSlabs
         slab = default;
     }
 
-    [LibraryImport("libc", EntryPoint = "madvise")]
-    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
-    private static partial int Advise(nuint start, nuint length, int advice);
-
     private int Open(int size)
     {
         int index = _unused != 0 ? _unused : _count;
@@ -284,7 +278,7 @@ internal sealed unsafe partial class BlockSlabs
         {
             // The C library may have reused resident memory.
             nuint page = (nuint)Environment.SystemPageSize;
-            _ = Advise(((nuint)start + page - 1) & ~(page - 1), SlabBytes - page, DropPages);
+            MemoryAdvice.Give(((nuint)start + page - 1) & ~(page - 1), SlabBytes - page, MemoryAdvice.DontNeed);
         }
 
         if (index == _slabs.Length)

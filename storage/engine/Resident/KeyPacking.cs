@@ -104,10 +104,17 @@ internal sealed class KeyPacking(KeyspaceData data)
         return shard.Recent.Count > keep;
     }
 
-    private bool IsHot(Shard shard, KeyEntry entry) => !IsEager && shard.Hot.Count < _hotEntriesMax &&
-        (entry.Version > 2 || (entry.Elements is { Tree.Count: >= CostlyRecords } elements
-            ? (shard.Hot.Count < _fewEntries || (entry.Version > 0 && elements.IsBundled)) && !data.Memory.IsNearlyFull(shard)
-            : shard.Hot.Count < _fewEntries));
+    private bool IsHot(Shard shard, KeyEntry entry) =>
+        !IsEager && shard.Hot.Count < _hotEntriesMax && (entry.Version > 2 || MayStayUnpacked(shard, entry));
+
+    /// <summary>For a key that has seen few writes. An unpacked collection would displace several packed keys from a full shard.</summary>
+    private bool MayStayUnpacked(Shard shard, KeyEntry entry)
+    {
+        bool areFew = shard.Hot.Count < _fewEntries;
+        return entry.Elements is { Tree.Count: >= CostlyRecords } elements
+            ? (areFew || (entry.Version > 0 && elements.IsBundled)) && !data.Memory.IsNearlyFull(shard)
+            : areFew;
+    }
 
     private void PackIdle(Shard shard, long now)
     {
