@@ -69,6 +69,8 @@ internal static class RocksDbSettings
     /// much of the file.</summary>
     public static long FileBytes(long bufferBytes) => Math.Clamp(2 * bufferBytes, FileBytesMin, FileBytesMax);
 
+    public static int CompactionThreads(ProviderSettings settings) => (int)Math.Clamp(settings.Number("compactionThreads"), 1, 64);
+
     public static string Build(ProviderSettings settings) => Join(
         "create_if_missing=true",
         $"block_based_table_factory={{{Table()}}}",
@@ -77,7 +79,7 @@ internal static class RocksDbSettings
         $"target_file_size_base={FileBytes(Size(settings, "writeBuffer") ?? BufferBytes)}",
         "target_file_size_is_upper_bound=true",
         $"max_write_buffer_number={WriteBuffersMax}",
-        $"max_background_compactions={Math.Clamp(settings.Number("compactionThreads"), 1, 64)}",
+        $"max_background_compactions={CompactionThreads(settings)}",
         "max_background_flushes=1",
         $"level0_file_num_compaction_trigger={NewFilesMerged}",
         $"max_compaction_bytes={CompactionBytesMax}",

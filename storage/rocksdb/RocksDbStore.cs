@@ -61,7 +61,7 @@ internal sealed class RocksDbStore : IStore
                 _watermark = WatermarkOf(_db.Get(RowKey.Watermark));
                 _durable = _watermark;
                 _files = new SortedFiles(_db, _path);
-                _reclaimer = new SpaceReclaimer(_db, _path);
+                _reclaimer = new SpaceReclaimer(_db, _path, RocksDbSettings.CompactionThreads(context.Settings));
             }
             catch
             {

@@ -25,15 +25,16 @@ internal sealed class SpaceReclaimer : IDisposable
 
     private readonly Database _db;
     private readonly string _path;
+    private readonly int _compactionThreads;
     private readonly GarbageEstimate?[] _tables = new GarbageEstimate?[byte.MaxValue + 1];
     private readonly BlockingCollection<(byte[] From, byte[] To)> _ranges = [];
     private readonly Thread _thread;
     private int _unfinished;
     private bool _hasOldFiles;
 
-    public SpaceReclaimer(Database db, string path)
+    public SpaceReclaimer(Database db, string path, int compactionThreads)
     {
-        (_db, _path) = (db, path);
+        (_db, _path, _compactionThreads) = (db, path, compactionThreads);
         _hasOldFiles = db.SizeOf(Everything.From, Everything.To) >= LargeRangeBytes;
         _thread = new Thread(() => OutOfMemoryGuard.Run(Run)) { IsBackground = true, Name = "rocksdb-reclaimer" };
         _thread.Start();
@@ -160,7 +161,10 @@ internal sealed class SpaceReclaimer : IDisposable
         {
             try
             {
+                // A manual compaction takes precedence for as long as it runs. Without another thread, level 0 fills up and writes stall.
+                _db.SetCompactionThreads(_compactionThreads + 1);
                 _db.Compact(from, to);
+                _db.SetCompactionThreads(_compactionThreads);
             }
             finally
             {

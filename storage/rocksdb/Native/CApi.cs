@@ -135,6 +135,9 @@ internal static unsafe partial class CApi
     public static partial void rocksdb_set_options(Handle db, int count, string[] names, string[] values, ref nint error);
 
     [LibraryImport(Library.Name, StringMarshalling = StringMarshalling.Utf8)]
+    public static partial void rocksdb_set_db_options(Handle db, int count, string[] names, string[] values, ref nint error);
+
+    [LibraryImport(Library.Name, StringMarshalling = StringMarshalling.Utf8)]
     public static partial nint rocksdb_property_value(Handle db, string name);
 
     [LibraryImport(Library.Name)]

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Runtime.InteropServices;
 using static Marekvs.Storage.RocksDb.Native.CApi;
 
@@ -157,6 +158,15 @@ internal sealed unsafe class Database : IDisposable
         nint error = 0;
         rocksdb_set_options(_db, 1, [name], [value], ref error);
         RocksDbException.ThrowIf(error);
+    }
+
+    /// <summary>Threads beyond the first run only while compaction lags.</summary>
+    /// <remarks>It takes effect even if the options file cannot be written, as on a full disk. Nothing reads that file.</remarks>
+    public void SetCompactionThreads(int threads)
+    {
+        nint error = 0;
+        rocksdb_set_db_options(_db, 1, ["max_background_compactions"], [threads.ToString(CultureInfo.InvariantCulture)], ref error);
+        rocksdb_free(error);
     }
 
     public string GetProperty(string name)
