@@ -28,7 +28,7 @@ internal sealed class ClientRoom
     {
         long max = OpenFiles.Max;
         int open = OpenFiles.Count;
-        long room = RoomIn(max, open) - NoClients;
+        long room = RoomIn(max, open) - NoClients - OpenFiles.ExtraShareOfStore(max);
         if (room < 1)
         {
             throw new IOException(string.Create(

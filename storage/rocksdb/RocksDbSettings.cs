@@ -24,6 +24,9 @@ internal static class RocksDbSettings
     private const long FileBytesMin = 8 * 1024 * 1024;
     private const long FileBytesMax = 64 * 1024 * 1024;
 
+    /// <summary>An open file pins the top levels of its index and filter in the cache: about 30 KB for a million keys.</summary>
+    private const int CacheBytesPerOpenFile = 64 * 1024;
+
     /// <summary>New files that are merged as one. Together they are as large as the level they are merged into, so that each
     /// of its bytes is written again for one that is new.</summary>
     public const int NewFilesMerged = 8;
@@ -68,6 +71,13 @@ internal static class RocksDbSettings
     /// <summary>The size of the files that compaction writes. It holds their index in memory twice, and if the rows compress well, that is
     /// much of the file.</summary>
     public static long FileBytes(long bufferBytes) => Math.Clamp(2 * bufferBytes, FileBytesMin, FileBytesMax);
+
+    /// <summary>A read that has to reopen its file takes about twice as long.</summary>
+    public static int OpenFilesMax(long cacheBytes, long processFilesMax)
+    {
+        int share = OpenFiles.ShareOfStore(processFilesMax);
+        return (int)Math.Clamp(cacheBytes / CacheBytesPerOpenFile, share, share + OpenFiles.ExtraShareOfStore(processFilesMax));
+    }
 
     public static int CompactionThreads(ProviderSettings settings) => (int)Math.Clamp(settings.Number("compactionThreads"), 1, 64);
 

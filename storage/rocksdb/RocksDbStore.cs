@@ -31,6 +31,8 @@ internal sealed class RocksDbStore : IStore
     private readonly SortedFiles _files;
     private readonly long? _givenCacheBytes;
     private readonly long? _givenBufferBytes;
+    private readonly long _processFilesMax = OpenFiles.Max;
+    private int _openFilesMax;
     private long _bufferBytes;
     private long _wantedBufferBytes;
     private string _errorsBefore;
@@ -52,6 +54,7 @@ internal sealed class RocksDbStore : IStore
         _givenBufferBytes = RocksDbSettings.Size(context.Settings, "writeBuffer");
         _wantedBufferBytes = _bufferBytes = _givenBufferBytes ?? RocksDbSettings.BufferBytes;
         BatchBytes = 2 * _bufferBytes;
+        _openFilesMax = OpenFiles.ShareOfStore(_processFilesMax);
         try
         {
             _db = new Database(context.Path, RocksDbSettings.Build(context.Settings), _givenCacheBytes ?? RocksDbSettings.CacheBytes);
@@ -251,6 +254,7 @@ internal sealed class RocksDbStore : IStore
             if (!_isDisposed)
             {
                 _db.Cache.Resize(cache);
+                RaiseOpenFiles(RocksDbSettings.OpenFilesMax(cache, _processFilesMax));
             }
         }
 
@@ -308,6 +312,15 @@ internal sealed class RocksDbStore : IStore
         ObjectDisposedException.ThrowIf(_isDisposed, this);
         byte[] end = to.Length == 0 ? RowKey.End : RowKey.ToArray(to);
         return new RocksDbScan(_db, _path, RowKey.ToArray(from), end, kind);
+    }
+
+    /// <summary>It is never lowered: the cache shrinks when memory is short, and that must not wait for the options file.</summary>
+    private void RaiseOpenFiles(int files)
+    {
+        if (files > _openFilesMax)
+        {
+            _db.SetDatabaseOption("max_open_files", _openFilesMax = files);
+        }
     }
 
     /// <summary>Setting an option writes a file, so it is left to the thread that commits.</summary>

@@ -21,6 +21,9 @@ internal sealed class SpaceReclaimer : IDisposable
     private const int GarbageShare = 8;
     private const long GarbageBytesMin = 1024 * 1024;
 
+    /// <summary>RocksDB uses threads beyond the first only while compaction lags.</summary>
+    private const string ThreadsOption = "max_background_compactions";
+
     private static readonly (byte[] From, byte[] To) Everything = (RowKey.Watermark.ToArray(), RowKey.End);
 
     private readonly Database _db;
@@ -162,9 +165,9 @@ internal sealed class SpaceReclaimer : IDisposable
             try
             {
                 // A manual compaction takes precedence for as long as it runs. Without another thread, level 0 fills up and writes stall.
-                _db.SetCompactionThreads(_compactionThreads + 1);
+                _db.SetDatabaseOption(ThreadsOption, _compactionThreads + 1);
                 _db.Compact(from, to);
-                _db.SetCompactionThreads(_compactionThreads);
+                _db.SetDatabaseOption(ThreadsOption, _compactionThreads);
             }
             finally
             {

@@ -13,6 +13,24 @@ public sealed class RocksDbMemoryTests : StorageContract<RocksDbProvider>
     private const int KeyBytes = 8_000_000;
 
     [TestMethod]
+    [DataRow(20, 524_288, 1_024)]
+    [DataRow(244, 524_288, 3_904)]
+    [DataRow(244, 32_768, 2_048)]
+    [DataRow(244, 10_240, 1_024)]
+    [DataRow(244, 1_024, 256)]
+    public void OpenFiles_FollowTheCacheWithinTheLimitOfTheProcess(int cacheMegabytes, int processFiles, int expected) =>
+        Assert.AreEqual(expected, RocksDbSettings.OpenFilesMax(cacheMegabytes * 1024L * 1024, processFiles));
+
+    [TestMethod]
+    public void Resize_ToALargeCache_RaisesTheOpenFilesOfTheDatabase()
+    {
+        const long Cache = 1024 * 1024 * 1024;
+        Store.Resize(new StoreMemory(Cache, Cache / 16));
+        string newest = Directory.GetFiles(Folder.Path, "OPTIONS-*").Max(StringComparer.Ordinal)!;
+        Assert.Contains($"  max_open_files={RocksDbSettings.OpenFilesMax(Cache, OpenFiles.Max)}", File.ReadAllLines(newest));
+    }
+
+    [TestMethod]
     [DataRow(1, 39)]
     [DataRow(1, 1999)]
     [DataRow(1990, 10)]

@@ -160,12 +160,12 @@ internal sealed unsafe class Database : IDisposable
         RocksDbException.ThrowIf(error);
     }
 
-    /// <summary>Threads beyond the first run only while compaction lags.</summary>
+    /// <summary>Sets an option of the whole database, where <see cref="SetOption"/> sets one of its column family.</summary>
     /// <remarks>It takes effect even if the options file cannot be written, as on a full disk. Nothing reads that file.</remarks>
-    public void SetCompactionThreads(int threads)
+    public void SetDatabaseOption(string name, int value)
     {
         nint error = 0;
-        rocksdb_set_db_options(_db, 1, ["max_background_compactions"], [threads.ToString(CultureInfo.InvariantCulture)], ref error);
+        rocksdb_set_db_options(_db, 1, [name], [value.ToString(CultureInfo.InvariantCulture)], ref error);
         rocksdb_free(error);
     }
 
