@@ -24,9 +24,13 @@ internal sealed class RocksDbStore : IStore
     /// all those before; and while a merge runs, large ones do not get past it to the last level.</summary>
     private const int LoadedFilesMax = 128;
 
+    /// <summary>A batch that deletes this many write buffers' worth drops whole files. Less is not worth interrupting a compaction.</summary>
+    private const int DroppedBuffersMin = 32;
+
     private readonly Database _db;
     private readonly string _path;
     private readonly ILogger _logger;
+    private readonly RangeCompactor _compactor;
     private readonly SpaceReclaimer _reclaimer;
     private readonly SortedFiles _files;
     private readonly long? _givenCacheBytes;
@@ -64,7 +68,8 @@ internal sealed class RocksDbStore : IStore
                 _watermark = WatermarkOf(_db.Get(RowKey.Watermark));
                 _durable = _watermark;
                 _files = new SortedFiles(_db, _path);
-                _reclaimer = new SpaceReclaimer(_db, _path, RocksDbSettings.CompactionThreads(context.Settings));
+                _compactor = new RangeCompactor(_db, RocksDbSettings.CompactionThreads(context.Settings));
+                _reclaimer = new SpaceReclaimer(_db, _path, _compactor);
             }
             catch
             {
@@ -168,17 +173,20 @@ internal sealed class RocksDbStore : IStore
         }
 
         ResizeBuffers();
-        List<(byte[] From, byte[] To)> largeRanges = _reclaimer.Inspect(batch);
-
-        // Smaller files would be merged with the large ones more often than those of full buffers are.
-        if (!batch.IsSorted || batch.ByteCount < _bufferBytes / 2 || !TryWriteFile(batch))
+        List<DeletedRange> largeRanges = _reclaimer.Inspect(batch);
+        if (largeRanges.Sum(static range => range.Bytes) >= DroppedBuffersMin * _bufferBytes)
         {
+            _compactor.DropFiles(largeRanges, _mergesFiles, () => WriteToBuffer(batch));
+        }
+        else if (!batch.IsSorted || batch.ByteCount < _bufferBytes / 2 || !TryWriteFile(batch))
+        {
+            // Smaller files would be merged with the large ones more often than those of full buffers are.
             WriteToBuffer(batch);
         }
 
         Volatile.Write(ref _watermark, batch.Watermark ?? _watermark);
         _hasCheckpoint |= batch.Watermark is not null;
-        largeRanges.ForEach(_reclaimer.Add);
+        largeRanges.ForEach(_reclaimer.AddDeleted);
     }
 
     public void Load(WriteBatch batch)

@@ -6,11 +6,13 @@ using Marekvs.Storage.RocksDb.Native;
 
 namespace Marekvs.Storage.RocksDb;
 
+/// <summary>A range of stored keys, and about how many bytes of files it took.</summary>
+internal sealed record DeletedRange(byte[] From, byte[] To, long Bytes);
+
 /// <summary>
 /// Frees the disk space of deleted rows. RocksDB keeps them until a compaction happens to reach them, which may be never. Large
 /// deleted ranges are compacted at once, and the rest when it adds up to a good part of the range that it lies in.
 /// </summary>
-/// <remarks>Deleting the files of a range outright could lose data in a crash.</remarks>
 internal sealed class SpaceReclaimer : IDisposable
 {
     /// <summary>A deleted range of this size gets a compaction of its own, unless <see cref="RangesWaitingMax"/> wait.</summary>
@@ -21,23 +23,20 @@ internal sealed class SpaceReclaimer : IDisposable
     private const int GarbageShare = 8;
     private const long GarbageBytesMin = 1024 * 1024;
 
-    /// <summary>RocksDB uses threads beyond the first only while compaction lags.</summary>
-    private const string ThreadsOption = "max_background_compactions";
-
     private static readonly (byte[] From, byte[] To) Everything = (RowKey.Watermark.ToArray(), RowKey.End);
 
     private readonly Database _db;
     private readonly string _path;
-    private readonly int _compactionThreads;
+    private readonly RangeCompactor _compactor;
     private readonly GarbageEstimate?[] _tables = new GarbageEstimate?[byte.MaxValue + 1];
     private readonly BlockingCollection<(byte[] From, byte[] To)> _ranges = [];
     private readonly Thread _thread;
     private int _unfinished;
     private bool _hasOldFiles;
 
-    public SpaceReclaimer(Database db, string path, int compactionThreads)
+    public SpaceReclaimer(Database db, string path, RangeCompactor compactor)
     {
-        (_db, _path, _compactionThreads) = (db, path, compactionThreads);
+        (_db, _path, _compactor) = (db, path, compactor);
         _hasOldFiles = db.SizeOf(Everything.From, Everything.To) >= LargeRangeBytes;
         _thread = new Thread(() => OutOfMemoryGuard.Run(Run)) { IsBackground = true, Name = "rocksdb-reclaimer" };
         _thread.Start();
@@ -47,10 +46,10 @@ internal sealed class SpaceReclaimer : IDisposable
     public bool IsBusy => Volatile.Read(ref _unfinished) > 0;
 
     /// <summary>Estimates the garbage that a batch is about to leave.</summary>
-    /// <returns>The ranges to <see cref="Add"/> once it is written.</returns>
-    public List<(byte[] From, byte[] To)> Inspect(WriteBatch batch)
+    /// <returns>The ranges for <see cref="AddDeleted"/> once it is written.</returns>
+    public List<DeletedRange> Inspect(WriteBatch batch)
     {
-        List<(byte[] From, byte[] To)> large = [];
+        List<DeletedRange> large = [];
         try
         {
             foreach (BatchRow row in batch)
@@ -73,11 +72,17 @@ internal sealed class SpaceReclaimer : IDisposable
         return large;
     }
 
-    /// <summary>Queues a compaction.</summary>
-    public void Add((byte[] From, byte[] To) range)
+    /// <summary>Queues the compaction of a large deleted range, or counts it as garbage if too many wait.</summary>
+    public void AddDeleted(DeletedRange range)
     {
-        Interlocked.Increment(ref _unfinished);
-        _ranges.Add(range);
+        if (Volatile.Read(ref _unfinished) < RangesWaitingMax)
+        {
+            Add((range.From, range.To));
+        }
+        else
+        {
+            TableOf(RowKey.KeyOf(range.From)).Add(RowKey.KeyOf(range.From), RowKey.KeyOf(range.To), range.Bytes);
+        }
     }
 
     /// <summary>Queues the ranges that hold much garbage.</summary>
@@ -117,15 +122,21 @@ internal sealed class SpaceReclaimer : IDisposable
         _ranges.Dispose();
     }
 
+    private void Add((byte[] From, byte[] To) range)
+    {
+        Interlocked.Increment(ref _unfinished);
+        _ranges.Add(range);
+    }
+
     private GarbageEstimate TableOf(ReadOnlySpan<byte> key) => _tables[key.IsEmpty ? 0 : key[0]] ??= new GarbageEstimate(_db);
 
-    private void InspectRange(ReadOnlySpan<byte> first, ReadOnlySpan<byte> end, List<(byte[] From, byte[] To)> large)
+    private void InspectRange(ReadOnlySpan<byte> first, ReadOnlySpan<byte> end, List<DeletedRange> large)
     {
         (byte[] from, byte[] to) = (RowKey.ToArray(first), RowKey.ToArray(end));
         long bytes = first.SequenceCompareTo(end) < 0 ? _db.SizeOf(from, to) : 0;
-        if (bytes >= LargeRangeBytes && large.Count + Volatile.Read(ref _unfinished) < RangesWaitingMax)
+        if (bytes >= LargeRangeBytes)
         {
-            large.Add((from, to));
+            large.Add(new DeletedRange(from, to, bytes));
         }
         else if (bytes > 0)
         {
@@ -164,10 +175,7 @@ internal sealed class SpaceReclaimer : IDisposable
         {
             try
             {
-                // A manual compaction takes precedence for as long as it runs. Without another thread, level 0 fills up and writes stall.
-                _db.SetDatabaseOption(ThreadsOption, _compactionThreads + 1);
-                _db.Compact(from, to);
-                _db.SetDatabaseOption(ThreadsOption, _compactionThreads);
+                _compactor.Compact(from, to);
             }
             finally
             {

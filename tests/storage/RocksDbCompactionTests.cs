@@ -22,21 +22,97 @@ public sealed class RocksDbCompactionTests : StorageContract<RocksDbProvider>
         var settings = new ProviderSettings(Provider.Settings, new Dictionary<string, string>());
         Fill(settings);
         using var db = new Database(Folder.Path, RocksDbSettings.Build(settings) + SlowDisk, cacheBytes: RowBytes);
-        db.SetOption("disable_auto_compactions", "false");
-        using var reclaimer = new SpaceReclaimer(db, Folder.Path, compactionThreads: 1);
-        int FilesAt(int level) => int.Parse(db.GetProperty($"rocksdb.num-files-at-level{level}"), CultureInfo.InvariantCulture);
-
+        Assert.IsTrue(db.TrySetAutoCompaction(true));
+        using var reclaimer = new SpaceReclaimer(db, Folder.Path, new RangeCompactor(db, compactionThreads: 1));
         OverwriteBothEnds(db);
         reclaimer.AddAll();
-        await Eventually.HoldsAsync("the last level is being rewritten", () => FilesAt(5) > 0 && db.GetProperty("rocksdb.num-running-compactions") == "1");
+        await Eventually.HoldsAsync("the last level is being rewritten", () => IsRewritingLastLevel(db));
         for (int file = 0; file < 2 * RocksDbSettings.NewFilesMerged; file++)
         {
             OverwriteBothEnds(db);
         }
 
-        await Eventually.HoldsAsync("level 0 is compacted", () => FilesAt(0) < 2 * RocksDbSettings.NewFilesMerged);
+        await Eventually.HoldsAsync("level 0 is compacted", () => FilesAt(db, 0) < 2 * RocksDbSettings.NewFilesMerged);
         Assert.IsTrue(reclaimer.IsBusy);
     }
+
+    /// <summary>Each row is a file, and reading one of them would fail. The range ends at a row, and gets a new one in the same batch.</summary>
+    [TestMethod]
+    [DataRow(false)]
+    [DataRow(true)]
+    public async Task Commit_OfALargeDeletedRange_DropsItsFilesUnreadAndKeepsAllOtherRows(bool isSorted)
+    {
+        const string Kept = "00 05 3F";
+        using IStore store = Open(Folder.Path, ("writeBuffer", "1mb"));
+        var random = new Random(1);
+        for (byte row = 0; row < RowCount; row++)
+        {
+            var load = new WriteBatch();
+            load.Put([row], Bytes(random, RowBytes));
+            load.Sort();
+            store.Load(load);
+        }
+
+        Damage(Directory.GetFiles(Folder.Path, "*.sst").Order(StringComparer.Ordinal).ElementAt(RowCount - 2));
+        store.ClearCache();
+        Assert.ThrowsExactly<StorageException>(() => store.Get([RowCount - 2]));
+        using IStoreScan earlier = store.Scan([], [RowCount / 2]);
+        var batch = new WriteBatch();
+        batch.DeleteRange([1], [RowCount - 1]);
+        batch.Put([5], Bytes(random, RowBytes));
+        if (isSorted)
+        {
+            batch.Sort();
+        }
+
+        store.Commit(batch);
+        using (TemporaryDirectory crashed = Folder.Copy())
+        {
+            // Opening it removes the files that are no longer live.
+            using IStore recovered = Open(crashed.Path);
+            Assert.AreEqual(Kept, Keys(Rows(recovered)));
+            Assert.IsLessThan(4 * RowBytes, recovered.SizeBytes);
+        }
+
+        Assert.AreEqual(Kept, Keys(Rows(store)));
+        Assert.HasCount(RowCount / 2, Rest(earlier));
+        await Eventually.HoldsAsync("the files are unlinked", () => Directory.GetFiles(Folder.Path, "*.sst").Length <= 4);
+    }
+
+    [TestMethod]
+    public async Task DropFiles_DuringACompaction_HasItRepeated()
+    {
+        var settings = new ProviderSettings(Provider.Settings, new Dictionary<string, string>());
+        Fill(settings);
+        using var db = new Database(Folder.Path, RocksDbSettings.Build(settings) + SlowDisk, cacheBytes: RowBytes);
+        var compactor = new RangeCompactor(db, compactionThreads: 1);
+        using var reclaimer = new SpaceReclaimer(db, Folder.Path, compactor);
+        OverwriteBothEnds(db);
+        reclaimer.AddAll();
+        await Eventually.HoldsAsync("the last level is being rewritten", () => IsRewritingLastLevel(db));
+
+        var range = new DeletedRange(RowKey.ToArray([0]), RowKey.ToArray([RowCount - 1]), Bytes: 0);
+        compactor.DropFiles([range], hasAutoCompaction: false, () =>
+        {
+            using var batch = new NativeBatch(0);
+            batch.DeleteRange(range.From, range.To);
+            db.Write(batch);
+        });
+
+        await Eventually.HoldsAsync("the compaction has ended", () => !reclaimer.IsBusy);
+        Assert.IsLessThan(RowBytes, db.SizeOf(range.From, RowKey.End));
+    }
+
+    private static void Damage(string path)
+    {
+        using var file = new FileStream(path, FileMode.Open, FileAccess.Write, FileShare.ReadWrite);
+        file.Position = RowBytes / 2;
+        file.Write(new byte[16]);
+    }
+
+    private static int FilesAt(Database db, int level) => int.Parse(db.GetProperty($"rocksdb.num-files-at-level{level}"), CultureInfo.InvariantCulture);
+
+    private static bool IsRewritingLastLevel(Database db) => FilesAt(db, 5) > 0 && db.GetProperty("rocksdb.num-running-compactions") == "1";
 
     private static void OverwriteBothEnds(Database db)
     {

@@ -182,6 +182,19 @@ internal static unsafe partial class CApi
     public static partial void rocksdb_disable_manual_compaction(Handle db);
 
     [LibraryImport(Library.Name)]
+    public static partial void rocksdb_enable_manual_compaction(Handle db);
+
+    [LibraryImport(Library.Name)]
+    public static partial void rocksdb_disable_file_deletions(Handle db, ref nint error);
+
+    [LibraryImport(Library.Name)]
+    public static partial void rocksdb_enable_file_deletions(Handle db, ref nint error);
+
+    [LibraryImport(Library.Name)]
+    public static partial void rocksdb_delete_file_in_range(
+        Handle db, ReadOnlySpan<byte> first, nuint firstLength, ReadOnlySpan<byte> last, nuint lastLength, ref nint error);
+
+    [LibraryImport(Library.Name)]
     public static partial nint rocksdb_create_iterator(Handle db, Handle options);
 
     [LibraryImport(Library.Name)]

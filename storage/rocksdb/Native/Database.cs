@@ -150,8 +150,42 @@ internal sealed unsafe class Database : IDisposable
         rocksdb_compact_range_opt(_db, options, from, (nuint)from.Length, to, (nuint)to.Length);
     }
 
-    /// <summary>Ends a <see cref="Compact"/> that is under way, and all later ones.</summary>
+    /// <summary>Ends a <see cref="Compact"/> that is under way, and all later ones until <see cref="ResumeCompacting"/>. Calls nest.</summary>
     public void StopCompacting() => rocksdb_disable_manual_compaction(_db);
+
+    public void ResumeCompacting() => rocksdb_enable_manual_compaction(_db);
+
+    /// <summary>Keeps obsolete files on disk until <see cref="ResumeUnlinking"/>, which unlinks them. Calls nest.</summary>
+    public void PauseUnlinking()
+    {
+        nint error = 0;
+        rocksdb_disable_file_deletions(_db, ref error);
+        RocksDbException.ThrowIf(error);
+    }
+
+    public void ResumeUnlinking()
+    {
+        nint error = 0;
+        rocksdb_enable_file_deletions(_db, ref error);
+        rocksdb_free(error);
+    }
+
+    /// <returns>False if it reports an error. If only the options file cannot be written, it takes effect all the same.</returns>
+    public bool TrySetAutoCompaction(bool isOn)
+    {
+        nint error = 0;
+        rocksdb_set_options(_db, 1, ["disable_auto_compactions"], [isOn ? "false" : "true"], ref error);
+        rocksdb_free(error);
+        return error == 0;
+    }
+
+    /// <summary>Removes the files below level 0 that lie within two keys, both included, unless they are being compacted.</summary>
+    public void DropFiles(byte[] first, byte[] last)
+    {
+        nint error = 0;
+        rocksdb_delete_file_in_range(_db, first, (nuint)first.Length, last, (nuint)last.Length, ref error);
+        RocksDbException.ThrowIf(error);
+    }
 
     public void SetOption(string name, string value)
     {

@@ -1,0 +1,96 @@
+using Marekvs.Storage.RocksDb.Native;
+
+namespace Marekvs.Storage.RocksDb;
+
+/// <summary>The two ways to free the space of a range: compacting it, and dropping the files that lie within it.</summary>
+internal sealed class RangeCompactor(Database db, int compactionThreads)
+{
+    /// <summary>RocksDB uses threads beyond the first only while compaction lags.</summary>
+    private const string ThreadsOption = "max_background_compactions";
+
+    private readonly Lock _dropping = new();
+    private bool _isInterrupted;
+    private int _unlinkingPauses;
+
+    /// <summary>Compacts a range, after unlinking the files that were dropped. For one background thread.</summary>
+    public void Compact(byte[] from, byte[] to)
+    {
+        // A manual compaction takes precedence for as long as it runs. Without another thread, level 0 fills up and writes stall.
+        db.SetDatabaseOption(ThreadsOption, compactionThreads + 1);
+        FinishDrops();
+        do
+        {
+            db.Compact(from, to);
+        }
+        while (FinishDrops());
+        db.SetDatabaseOption(ThreadsOption, compactionThreads);
+    }
+
+    /// <summary>Commits a batch that deletes ranges, and drops the files within them unread. <see cref="Compact"/> must follow.</summary>
+    /// <param name="ranges">The ranges.</param>
+    /// <param name="hasAutoCompaction">Whether automatic compaction is on.</param>
+    /// <param name="commit">Writes the batch to the write buffer.</param>
+    /// <remarks>The batch may have new rows in those ranges. They are safe in level 0, whose files are never dropped, so no compaction
+    /// may start meanwhile. It is flushed first, or a crash would leave a part of the old rows.</remarks>
+    public void DropFiles(List<DeletedRange> ranges, bool hasAutoCompaction, Action commit)
+    {
+        lock (_dropping)
+        {
+            _isInterrupted = true;
+            db.StopCompacting();
+            try
+            {
+                bool isStopped = db.TrySetAutoCompaction(false);
+                commit();
+                if (isStopped)
+                {
+                    TryDrop(ranges);
+                }
+            }
+            finally
+            {
+                db.TrySetAutoCompaction(hasAutoCompaction);
+                db.ResumeCompacting();
+            }
+        }
+    }
+
+    /// <summary>RocksDB includes the end of the range. This is below the key, and above practically all others that are.</summary>
+    private static byte[] Before(byte[] key) =>
+        key[^1] == 0 ? key[..^1] : [.. key[..^1], (byte)(key[^1] - 1), .. Enumerable.Repeat(byte.MaxValue, 16)];
+
+    private void TryDrop(List<DeletedRange> ranges)
+    {
+        try
+        {
+            db.Flush();
+
+            // Unlinking thousands of files would delay the next commit.
+            db.PauseUnlinking();
+            _unlinkingPauses++;
+            ranges.ForEach(range => db.DropFiles(range.From, Before(range.To)));
+        }
+        catch (RocksDbException)
+        {
+            // The batch is committed. The next write or flush reports what is wrong with the disk.
+        }
+    }
+
+    /// <returns>Whether a drop has interrupted compaction since the last call.</returns>
+    private bool FinishDrops()
+    {
+        bool wasInterrupted;
+        int pauses;
+        lock (_dropping)
+        {
+            (wasInterrupted, pauses, _isInterrupted, _unlinkingPauses) = (_isInterrupted, _unlinkingPauses, false, 0);
+        }
+
+        for (; pauses > 0; pauses--)
+        {
+            db.ResumeUnlinking();
+        }
+
+        return wasInterrupted;
+    }
+}
