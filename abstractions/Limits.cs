@@ -133,6 +133,9 @@ public static class Limits
     /// <summary>Keys that a keyspace scan holds in memory at once.</summary>
     public const int ScanBatchKeys = 10_000;
 
+    /// <summary>From this many keys in a database on, KEYS reads the disk without holding locks.</summary>
+    public const int StreamedKeysMin = 1000;
+
     /// <summary>Bytes of key names that a keyspace scan reads from the store at once.</summary>
     public const int ScanBatchBytes = 1024 * 1024;
 

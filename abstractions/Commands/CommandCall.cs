@@ -130,6 +130,22 @@ public readonly ref struct CommandCall
         return Reply.Written;
     }
 
+    /// <summary>Ends the reply of a read-only command on the whole keyspace with the array of matching key names, if many keys are on disk.
+    /// The keys of this moment are then read without locks, after the handler has returned <see cref="Reply.Written"/>.</summary>
+    /// <param name="pattern">A <see cref="GlobPattern"/>.</param>
+    /// <returns>False if the handler has to scan the keys itself.</returns>
+    public bool TryStreamKeys(ReadOnlySpan<byte> pattern)
+    {
+        bool isStreamed = !IsNested && Keyspace.TryStreamKeys(pattern);
+        if (isStreamed)
+        {
+            // A connection starts sending only when it has a byte.
+            Writer.Raw("*"u8);
+        }
+
+        return isStreamed;
+    }
+
     /// <summary>Ends the reply with a range of a paged value as a bulk string, if that is too long to hold. The bytes of this moment are
     /// then read and sent part by part, after the handler has returned <see cref="Reply.Written"/>.</summary>
     /// <param name="key">The key.</param>

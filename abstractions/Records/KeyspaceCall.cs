@@ -467,6 +467,10 @@ public abstract class KeyspaceCall
     /// <param name="limit">The end, exclusive.</param>
     public virtual bool TryStreamValue(Key key, int offset, int limit) => false;
 
+    /// <summary>Takes over the length and the elements of an array; see <see cref="Commands.CommandCall.TryStreamKeys"/>.</summary>
+    /// <param name="pattern">What the names must match.</param>
+    public virtual bool TryStreamKeys(ReadOnlySpan<byte> pattern) => false;
+
     /// <summary>
     /// Visits existing keys in the order of their hashes, beginning at a cursor. A key that exists from the first
     /// visit with cursor 0 to the one that returns 0 is visited at least once.

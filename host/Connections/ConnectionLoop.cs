@@ -599,6 +599,7 @@ internal sealed class ConnectionLoop
                 return false;
             }
 
+            _session.LastInteraction = _session.Clients.Time.GetTimestamp();
             _session.Streamed?.ReplyBytes += _session.Writer.Length;
             if (!_session.Ticket.IsStreaming)
             {

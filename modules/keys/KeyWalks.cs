@@ -10,6 +10,11 @@ internal static class KeyWalks
 {
     internal static Reply Keys(in CommandCall call)
     {
+        if (call.TryStreamKeys(call.Args[1]))
+        {
+            return Reply.Written;
+        }
+
         var matches = new KeyMatches(call.Args[1], typeName: null);
         ulong cursor = 0;
         do

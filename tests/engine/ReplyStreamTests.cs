@@ -18,7 +18,7 @@ public sealed class ReplyStreamTests : IAsyncDisposable
 
     private readonly KeyspaceRunner _runner = new(
         new RunnerSettings(MemoryMax: 8 << 20, SegmentBytes: 4 << 20, ResidentElementsMax: 256), new SortedStore(),
-        new StringsModule(), new KeysModule(), new HashesModule());
+        new StringsModule(), new KeysModule(), new HashesModule(), new FlushModule());
 
     public ValueTask DisposeAsync() => _runner.DisposeAsync();
 
@@ -69,6 +69,65 @@ public sealed class ReplyStreamTests : IAsyncDisposable
         Assert.AreEqual(Resp.Bulks([.. Enumerable.Repeat("stays", staying)]), await FinishAsync(call));
     }
 
+    /// <summary>The longer reply needs a second pass.</summary>
+    [TestMethod]
+    [DataRow("k1*", false)]
+    [DataRow("*", false)]
+    [DataRow("*", true)]
+    [DataRow("none", false)]
+    public async Task Keys_OnDisk_AreListedOutsideTheLocksAsTheyWereAtTheCall(string pattern, bool isFlushed)
+    {
+        static string name(int i) => $"k{i}-{Large[..100]}";
+        HashSet<string> expected = [];
+        void set(int from, int to, string options = "")
+        {
+            foreach (string key in Enumerable.Range(from, to - from).Select(name))
+            {
+                _runner.Run($"SET {key} v{options}");
+                _ = options == "" ? expected.Add(key) : expected.Remove(key);
+            }
+        }
+
+        _runner.Run("SET k1-elsewhere v");
+        _runner.Connection.Database = 1;
+        set(0, 3000);
+        set(100, 110, " PX 1000");
+        await _runner.Keyspace.ReloadAsync();
+        if (isFlushed)
+        {
+            Assert.AreEqual(Resp.Ok, _runner.Run("FLUSHDB"));
+            expected.Clear();
+        }
+
+        set(1000, 1200, " PX 1000");
+        set(2900, 12_000);
+        _runner.Run($"GET {name(1500)}");
+        _runner.Run($"DEL {name(1501)} {name(11_000)}");
+        expected.ExceptWith([name(1501), name(11_000)]);
+        _runner.Connection.Database = 0;
+        _runner.Run("SET k1-unsaved-elsewhere v");
+        _runner.Connection.Database = 1;
+        _runner.Advance(2000);
+
+        var store = (SortedStore)_runner.Store;
+        SteppedCall call = await StartAsync($"KEYS {pattern}");
+        Assert.IsTrue(call.Ticket.IsStreaming);
+        _runner.Run($"RENAME {name(2950)} k1-later");
+        Assert.AreEqual(Resp.Ok, _runner.Run("FLUSHALL"));
+        await _runner.Keyspace.CheckpointAsync();
+
+        var rest = new RespWriter();
+        for (long before = store.RowsRead; await call.Ticket.WritePartAsync(rest); before = store.RowsRead)
+        {
+            Assert.IsLessThan(1100, store.RowsRead - before);
+        }
+
+        string[] lines = (call.Reply + Encoding.Latin1.GetString(rest.Written)).Split("\r\n");
+        string[] wanted = [.. expected.Where(key => pattern != "none" && key.StartsWith(pattern[..^1], StringComparison.Ordinal))];
+        Assert.AreEqual($"*{wanted.Length}", lines[0]);
+        CollectionAssert.AreEquivalent(wanted, lines.Where(static (_, i) => i > 0 && i % 2 == 0).ToArray());
+    }
+
     /// <summary>Collects all parts in one writer, as for a forwarded command.</summary>
     private static async Task<string> FinishAsync(SteppedCall call)
     {
@@ -83,7 +142,7 @@ public sealed class ReplyStreamTests : IAsyncDisposable
 
     private async Task<SteppedCall> StartAsync(string line)
     {
-        var call = new SteppedCall(_runner, line);
+        var call = new SteppedCall(_runner, line) { Database = _runner.Connection.Database };
         while (!call.TryRun() && !call.Ticket.IsStreaming)
         {
             await call.WhenReady();

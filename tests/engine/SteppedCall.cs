@@ -15,6 +15,11 @@ internal sealed class SteppedCall(KeyspaceRunner runner, string line)
 
     public long LoadedBytes => _connection.Ticket.Supplies.Bytes;
 
+    public int Database
+    {
+        init => _connection.Database = value;
+    }
+
     public CallTicket Ticket => _connection.Ticket;
 
     /// <returns>False if it is parked.</returns>

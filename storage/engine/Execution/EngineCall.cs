@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Marekvs.Abstractions;
+using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
@@ -926,6 +927,19 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
         }
 
         _stream = _reader.Streams.OpenValue(entry, paged, offset, limit, _ticket?.Reserving);
+        return true;
+    }
+
+    public override bool TryStreamKeys(ReadOnlySpan<byte> pattern)
+    {
+        if (_runsCommands || !_presence.HasAll || !_data.HasColdKeys || Flushes.HasAny || Flushes.AwaitsSweep(_space) ||
+            _presence.Count(_data, _space).Keys < Limits.StreamedKeysMin)
+        {
+            return false;
+        }
+
+        IEnumerable<ushort> partitions = PartitionSet.All.Members.Where(partition => _presence.IsHere(partition) && _data.CountIn(_space, partition) > 0);
+        _stream = _reader.Streams.OpenKeys(_space, partitions, new KeyListFilter(_data, _space, pattern.ToArray(), _moment), _ticket?.Reserving);
         return true;
     }
 

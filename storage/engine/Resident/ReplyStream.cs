@@ -24,6 +24,8 @@ internal abstract class ReplyStream(IStoreScan scan) : IDisposable
     /// <summary>The scan at its current row; null after the last.</summary>
     protected IStoreScan? Row { get; private set; }
 
+    protected virtual int StepsPerPart => int.MaxValue;
+
     /// <summary>Writes until a part is full.</summary>
     /// <returns>False when that was the last part.</returns>
     /// <exception cref="StorageException">The store failed, or the node is shutting down.</exception>
@@ -44,7 +46,7 @@ internal abstract class ReplyStream(IStoreScan scan) : IDisposable
 
             // A forwarded reply is collected in one writer, so each part has to add to it.
             bool hasMore = true;
-            for (long end = (long)writer.Length + PartBytes; hasMore && writer.Length < end;)
+            for (long end = (long)writer.Length + PartBytes, steps = 0; hasMore && writer.Length < end && steps < StepsPerPart; steps++)
             {
                 hasMore = WriteNext(writer);
             }
@@ -59,10 +61,16 @@ internal abstract class ReplyStream(IStoreScan scan) : IDisposable
         {
             _isDisposed = true;
             scan.Dispose();
+            Close();
         }
     }
 
     protected void NextRow() => Row = scan.MoveNext() ? scan : null;
+
+    /// <summary>Releases what it holds besides the scan.</summary>
+    protected virtual void Close()
+    {
+    }
 
     /// <summary>Takes one step, which need not write anything.</summary>
     /// <returns>False if the reply is complete.</returns>

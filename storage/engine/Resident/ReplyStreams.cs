@@ -51,6 +51,30 @@ internal sealed class ReplyStreams(IStore store, ElementReader elements, HeapRoo
         return Add(new ValueStream(store.ScanOnce(keyOf(first), keyOf(end)), unsaved, from, to) { Bytes = held.Total });
     }
 
+    /// <summary>Streams the keys of a space in some partitions. All shards are locked.</summary>
+    /// <exception cref="StorageException">The store failed.</exception>
+    public ReplyStream OpenKeys(int space, IEnumerable<ushort> partitions, KeyListFilter filter, Action<long>? reserving)
+    {
+        var held = new HeldBytes(room, reserving);
+        held.Add(ReplyStream.ScanBytes + KeyListStream.BufferBytes);
+        foreach (ushort partition in partitions)
+        {
+            filter.Add(partition, held.Add);
+        }
+
+        IStoreScan open() => store.ScanOnce(StorageKeys.Head(space, 0), StorageKeys.Head(space, KeyHash.Last + 1));
+        IStoreScan counting = open();
+        try
+        {
+            return Add(new KeyListStream(counting, open(), filter) { Bytes = held.Total });
+        }
+        catch
+        {
+            counting.Dispose();
+            throw;
+        }
+    }
+
     /// <summary>Closes a stream, read to its end or not.</summary>
     public void Close(ReplyStream stream)
     {

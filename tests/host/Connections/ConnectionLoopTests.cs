@@ -120,6 +120,31 @@ public sealed class ConnectionLoopTests
     }
 
     [TestMethod]
+    public async Task Sweep_ClientThatTakesAStreamedReply_IsNotIdle()
+    {
+        const int Steps = 5;
+        const int ElementsPerStep = 1000;
+        string value = new('v', 4000);
+        await using NodeRunner node = new();
+        node.Settings.TimeoutSeconds = 10;
+        MemoryConnection client = node.Connect();
+        for (int i = 0; i < Steps * ElementsPerStep; i++)
+        {
+            await client.AskAsync($"BAG.PUT bag {i} {value}", ":1\r\n");
+        }
+
+        await node.Keyspace.ReloadAsync();
+        await client.SendCommandAsync("BAG.ALL bag");
+        for (int step = 0; step < Steps; step++)
+        {
+            Assert.HasCount(ElementsPerStep * value.Length, await client.ReceiveAsync(ElementsPerStep * value.Length));
+            node.Time.Advance(TimeSpan.FromSeconds(4));
+        }
+
+        Assert.IsFalse(client.IsAborted);
+    }
+
+    [TestMethod]
     public async Task Push_BeyondHardLimit_ClosesTheSlowClient()
     {
         await using NodeRunner node = new();
