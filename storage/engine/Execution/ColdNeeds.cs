@@ -88,6 +88,15 @@ internal sealed class ColdNeeds
 
     public void Add(KeyName unleased) => _unleased.Add(unleased);
 
+    /// <summary>Asks for the missing keys without their page rows. A handler that needs those after all misses again.</summary>
+    public void SkipValues()
+    {
+        foreach (ref ColdKey key in CollectionsMarshal.AsSpan(_keys))
+        {
+            key = key with { SkipsValue = true };
+        }
+    }
+
     /// <summary>A rename was rolled back: what is missing of the collection is loaded under its old name.</summary>
     public void Retarget(Collection elements, KeyEntry entry)
     {

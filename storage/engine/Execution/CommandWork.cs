@@ -60,6 +60,11 @@ internal readonly ref struct CommandWork(CommandSpec command, CommandArgs args) 
             call.Reservations.WantsSlices = true;
         }
 
+        if (call.Needs.HasKeys && !MayAccessValues())
+        {
+            call.Needs.SkipValues();
+        }
+
         call.EndCommand(command, _args);
         if (call.Reservations.WantsSlices && call.Needs.IsEmpty)
         {
@@ -89,6 +94,9 @@ internal readonly ref struct CommandWork(CommandSpec command, CommandArgs args) 
             session.Track(command, _args);
         }
     }
+
+    private bool MayAccessValues() => RunsCommands || command.Keys.FirstUse == KeyUse.None ||
+        ((command.Keys.UseFinder?.Invoke(_args) ?? (command.Keys.FirstUse | command.Keys.RestUse)) & KeyUse.Access) != 0;
 
     /// <summary>Whether the elements that it names may be counters whose resets, each with the key's name, exceed the working memory.</summary>
     private bool ResetsTooMuch(EngineCall call) =>

@@ -87,7 +87,11 @@ internal sealed class ColdReader : IDisposable, IAsyncDisposable
         }
         else
         {
-            Ask(() => _prefetcher.Load([request.Keys[0], .. next.ConvertAll(Identify)], mayEvict: true), () => Serve(request));
+            // The next commands are probably of the same kind.
+            ColdKey first = request.Keys[0];
+            Ask(
+                () => _prefetcher.Load([first, .. next.ConvertAll(name => Identify(name) with { SkipsValue = first.SkipsValue })], mayEvict: true),
+                () => Serve(request));
         }
     }
 
