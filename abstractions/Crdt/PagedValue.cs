@@ -151,8 +151,18 @@ public sealed class PagedValue(ulong id, int length, ulong? digest, Func<int, by
         ArraySegment<byte> bytes = patched?.Bytes ?? new ArraySegment<byte>(GC.AllocateUninitializedArray<byte>(Length));
         for (int index = 0; index < ValuePage.CountFor(Length); index++)
         {
-            ValuePage page = Peek(index);
             Span<byte> part = ValuePage.Slice(bytes.AsSpan(), index, ValuePage.Size);
+            if (patched is null && IsMissing(index))
+            {
+                // A page in between would be a third copy.
+                ReadOnlySpan<byte> stored = ValuePage.Parse(readRow(index), revisions: []);
+                int length = Math.Min(stored.Length, part.Length);
+                stored[..length].CopyTo(part);
+                part[length..].Clear();
+                continue;
+            }
+
+            ValuePage page = Peek(index);
             page.Bytes.AsSpan(0, part.Length).CopyTo(part);
             patched?.SetRevisions(index * ValuePage.Blocks, page.Revisions.AsSpan(0, ValueBlock.CountFor(part.Length)));
         }

@@ -32,13 +32,24 @@ internal sealed class ValuePage
     public static ValuePage Read(byte[]? row)
     {
         var page = new ValuePage();
+        Parse(row, page.Revisions).CopyTo(page.Bytes);
+        return page;
+    }
+
+    /// <summary>The bytes that a row has.</summary>
+    /// <param name="row">The row; null for none.</param>
+    /// <param name="revisions">Gets its revisions, unless it is empty.</param>
+    /// <exception cref="RecordFormatException">The row is damaged.</exception>
+    public static ReadOnlySpan<byte> Parse(byte[]? row, Span<Dot> revisions)
+    {
         if (row is null)
         {
-            return page;
+            return [];
         }
 
         var reader = new RecordReader(row);
-        if (!reader.ReadBytes(reader.ReadLength()).TryCopyTo(page.Bytes))
+        ReadOnlySpan<byte> bytes = reader.ReadBytes(reader.ReadLength());
+        if (bytes.Length > Size)
         {
             throw new RecordFormatException("a page of a value is too long");
         }
@@ -46,10 +57,14 @@ internal sealed class ValuePage
         for (int n = reader.ReadLength(), previous = -1; n > 0; n--)
         {
             ValueBlock head = ValueBlock.ReadHead(ref reader, previous, Size);
-            page.Revisions[previous = head.Index] = head.Revision;
+            previous = head.Index;
+            if (!revisions.IsEmpty)
+            {
+                revisions[head.Index] = head.Revision;
+            }
         }
 
-        return reader.Remaining == 0 ? page : throw new RecordFormatException("bytes follow the end of a page");
+        return reader.Remaining == 0 ? bytes : throw new RecordFormatException("bytes follow the end of a page");
     }
 
     /// <summary>Replaces the content of a writer with a row.</summary>
