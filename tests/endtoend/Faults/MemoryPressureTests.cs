@@ -24,7 +24,8 @@ public sealed class MemoryPressureTests
         client.Call("SAVE");
 
         Assert.AreEqual("wanted", client.Call("KEYS", "want*").Items.SingleOrDefault()?.Text);
-        Assert.AreEqual(OutOfMemory, client.Call("KEYS", "*").Text);
+        Assert.HasCount(35_001, client.Call("KEYS", "*").Items);
+        Assert.AreEqual(OutOfMemory, client.Call("SCAN", "0", "COUNT", "100000").Text);
         Assert.AreEqual("OK", client.Call("FLUSHDB").Text);
         Assert.AreEqual(0, client.Call("DBSIZE").Integer);
     });
