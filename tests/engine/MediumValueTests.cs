@@ -1,5 +1,6 @@
 using Marekvs.Modules.Keys;
 using Marekvs.Modules.Strings;
+using Marekvs.Storage.Engine.Eviction;
 using Marekvs.Testing;
 
 namespace Marekvs.Storage.Engine.Tests;
@@ -38,5 +39,26 @@ public sealed class MediumValueTests
         Assert.AreEqual(expected, runner.Run("GET k"));
         await runner.Keyspace.ReloadAsync();
         Assert.AreEqual(expected, runner.Run("GET k"));
+    }
+
+    [TestMethod]
+    public async Task Eviction_OfAColdKey_CountsItsValueWithoutReadingIt()
+    {
+        using var store = new SortedStore();
+        await using var runner = new KeyspaceRunner(new RunnerSettings(), store, new StringsModule(), new KeysModule());
+        var options = new EvictionOptions { Policy = EvictionPolicy.Named("allkeys-lru"), BytesMax = 1 << 30 };
+        runner.Keyspace.Eviction = options;
+        runner.Run($"SET k {Value}");
+        await Eventually.HoldsAsync("the census has ended", () => runner.Keyspace.Data.Ledger!.IsComplete);
+        await runner.Keyspace.ReloadAsync();
+        runner.Run("EXPIRE k 100");
+        Assert.IsInRange(Value.Length, Value.Length + 100, runner.Keyspace.Statistics.DataBytes);
+        await runner.Keyspace.ReloadAsync();
+        long before = store.Lookups;
+
+        runner.Keyspace.Eviction = options with { BytesMax = 1 };
+
+        await Eventually.HoldsAsync("the key is evicted", () => runner.Keyspace.Statistics.EvictedKeys == 1);
+        Assert.AreEqual(1, store.Lookups - before);
     }
 }

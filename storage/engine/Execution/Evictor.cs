@@ -141,6 +141,7 @@ internal sealed class Evictor(
             }
         }
 
+        call.Needs.SkipValues();
         call.AfterCommit(() =>
         {
             Interlocked.Add(ref _evicted, evicted);
