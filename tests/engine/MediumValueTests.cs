@@ -1,6 +1,5 @@
 using Marekvs.Modules.Keys;
 using Marekvs.Modules.Strings;
-using Marekvs.Storage.Engine.Eviction;
 using Marekvs.Testing;
 
 namespace Marekvs.Storage.Engine.Tests;
