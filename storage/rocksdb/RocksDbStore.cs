@@ -310,7 +310,7 @@ internal sealed class RocksDbStore : IStore
     {
         if (merges != _mergesFiles)
         {
-            _db.SetOption("disable_auto_compactions", merges ? "false" : "true");
+            _db.TrySetAutoCompaction(merges);
             _mergesFiles = merges;
         }
     }
