@@ -109,32 +109,43 @@ public sealed class ReplyStreamTests : IAsyncDisposable
         _runner.Connection.Database = 1;
         _runner.Advance(2000);
 
-        var store = (SortedStore)_runner.Store;
         SteppedCall call = await StartAsync($"KEYS {pattern}");
         Assert.IsTrue(call.Ticket.IsStreaming);
         _runner.Run($"RENAME {name(2950)} k1-later");
         Assert.AreEqual(Resp.Ok, _runner.Run("FLUSHALL"));
         await _runner.Keyspace.CheckpointAsync();
 
-        var rest = new RespWriter();
-        for (long before = store.RowsRead; await call.Ticket.WritePartAsync(rest); before = store.RowsRead)
-        {
-            Assert.IsLessThan(1100, store.RowsRead - before);
-        }
-
-        string[] lines = (call.Reply + Encoding.Latin1.GetString(rest.Written)).Split("\r\n");
+        string[] lines = (await FinishAsync(call)).Split("\r\n");
         string[] wanted = [.. expected.Where(key => pattern != "none" && key.StartsWith(pattern[..^1], StringComparison.Ordinal))];
         Assert.AreEqual($"*{wanted.Length}", lines[0]);
         CollectionAssert.AreEquivalent(wanted, lines.Where(static (_, i) => i > 0 && i % 2 == 0).ToArray());
     }
 
-    /// <summary>Collects all parts in one writer, as for a forwarded command.</summary>
-    private static async Task<string> FinishAsync(SteppedCall call)
+    [TestMethod]
+    public async Task Keys_AwaitingACheckpoint_TakeLittleMoreMemoryThanTheirNames()
     {
-        var rest = new RespWriter();
-        for (int before = 0; await call.Ticket.WritePartAsync(rest); before = rest.Length)
+        const int Unsaved = 20_000;
+        _runner.Run("SET cold v");
+        await _runner.Keyspace.ReloadAsync();
+        for (int i = 0; i < Unsaved; i++)
         {
-            Assert.IsInRange(1, 2 * Limits.ReplyPartBytes, rest.Length - before);
+            _runner.Run($"SET k{i:D9} v");
+        }
+
+        SteppedCall call = await StartAsync("KEYS *");
+        Assert.IsInRange(10 * Unsaved, 32 * Unsaved, call.Ticket.StreamBytes);
+        Assert.StartsWith($"*{Unsaved + 1}\r\n", await FinishAsync(call));
+    }
+
+    /// <summary>Collects all parts in one writer, as for a forwarded command. Each part is short, and skips few rows.</summary>
+    private async Task<string> FinishAsync(SteppedCall call)
+    {
+        var store = (SortedStore)_runner.Store;
+        var rest = new RespWriter();
+        for ((int length, long rows) = (0, store.RowsRead); await call.Ticket.WritePartAsync(rest); (length, rows) = (rest.Length, store.RowsRead))
+        {
+            Assert.IsLessThan(2 * Limits.ReplyPartBytes, rest.Length - length);
+            Assert.IsLessThan(1100, store.RowsRead - rows - rest.Written[length..].Count((byte)'$'));
         }
 
         return call.Reply + Encoding.Latin1.GetString(rest.Written);

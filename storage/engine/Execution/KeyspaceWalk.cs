@@ -226,7 +226,7 @@ internal sealed class KeyspaceWalk(KeyspaceData data, Presence presence, KeyRead
         int all = _found.Count + _entries.Count + _blocks.Count;
         foreach (KeyEntry entry in _entries)
         {
-            if (entry.HasContent && !now.IsPast(entry.Deadline) && !entry.IsAllDue(now))
+            if (entry.IsLive(now))
             {
                 _found.Add(new FoundKey(entry.Hash, data.Types.TypeOf(entry)!, entry.Name));
             }

@@ -161,6 +161,9 @@ internal sealed class KeyEntry : KeyHandle
     /// nobody can have prolonged their lives unheard.</summary>
     public bool IsAllDue(Moment now) => Elements is { } elements && !Value.IsVisible && elements.IsAllDue(now);
 
+    /// <summary>Whether readers see the key.</summary>
+    public bool IsLive(Moment now) => HasContent && !now.IsPast(Deadline) && !IsAllDue(now);
+
     /// <summary>Whether there is a value, be it one that is hidden until a doubt has ended.</summary>
     private bool HasValue => Value.IsVisible || Value.IsHiding;
 

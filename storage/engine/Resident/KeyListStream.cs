@@ -15,13 +15,11 @@ internal sealed class KeyListStream(IStoreScan counting, IStoreScan listing, Key
 {
     public const int BufferBytes = 128 * 1024;
 
+    private readonly IEnumerator<ReadOnlyMemory<byte>> _unsaved = filter.Unsaved.GetEnumerator();
     private RespWriter? _buffer = new();
     private long _storedLeft;
-    private int _unsavedWritten;
+    private long _unsavedLeft = filter.UnsavedCount;
     private bool _isCounted;
-
-    /// <summary>A part may be empty, so that other reads get the thread during a long pass.</summary>
-    protected override int StepsPerPart => 1024;
 
     protected override bool WriteNext(RespWriter writer)
     {
@@ -29,9 +27,10 @@ internal sealed class KeyListStream(IStoreScan counting, IStoreScan listing, Key
         {
             CountNext(writer);
         }
-        else if (_unsavedWritten < filter.Unsaved.Count)
+        else if (_unsaved.MoveNext())
         {
-            writer.Bulk(StoredName.ForClients(filter.Unsaved[_unsavedWritten++]));
+            writer.Bulk(StoredName.ForClients(_unsaved.Current.Span));
+            _unsavedLeft--;
         }
         else
         {
@@ -44,7 +43,7 @@ internal sealed class KeyListStream(IStoreScan counting, IStoreScan listing, Key
             NextRow();
         }
 
-        return !_isCounted || _unsavedWritten < filter.Unsaved.Count || _storedLeft > 0;
+        return !_isCounted || _unsavedLeft > 0 || _storedLeft > 0;
     }
 
     protected override void Close() => counting.Dispose();
@@ -55,7 +54,7 @@ internal sealed class KeyListStream(IStoreScan counting, IStoreScan listing, Key
     {
         if (!counting.MoveNext())
         {
-            writer.Raw(Encoding.ASCII.GetBytes(string.Create(CultureInfo.InvariantCulture, $"{_storedLeft + filter.Unsaved.Count}\r\n")));
+            writer.Raw(Encoding.ASCII.GetBytes(string.Create(CultureInfo.InvariantCulture, $"{_storedLeft + _unsavedLeft}\r\n")));
             writer.Raw(_buffer is null ? default : _buffer.Written);
             (_storedLeft, _buffer, _isCounted) = (_buffer is null ? _storedLeft : 0, null, true);
         }

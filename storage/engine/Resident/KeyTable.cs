@@ -92,9 +92,12 @@ internal sealed class KeyTable(SliceIndexes slices, KeyBlocks blocks)
     public IEnumerable<KeyEntry> OfPartition(ushort partition) => slices.Of(partition).Where(static index => index.Counts.Entries > 0)
         .SelectMany(static index => KeySlot.In(index, index.Pages, SlotMarks.Entry)).Select(slot => EntryAt(slot)!);
 
-    /// <summary>The names of the packed keys of a partition that the store may not have as they are.</summary>
-    public IEnumerable<byte[]> UnsavedBlocksOf(ushort partition) => slices.Of(partition)
-        .SelectMany(KeySlot.UnsavedIn).Where(static slot => slot.Block != 0).Select(slot => NameAt(slot).ToArray());
+    /// <summary>The packed keys of a partition that the store may not have as they are.</summary>
+    public IEnumerable<KeySlot> UnsavedBlockSlotsOf(ushort partition) =>
+        slices.Of(partition).SelectMany(KeySlot.UnsavedIn).Where(static slot => slot.Block != 0);
+
+    /// <summary>The names of those keys.</summary>
+    public IEnumerable<byte[]> UnsavedBlocksOf(ushort partition) => UnsavedBlockSlotsOf(partition).Select(slot => NameAt(slot).ToArray());
 
     /// <summary>Collects the keys of a space from a hash to the end of its page, unordered.</summary>
     /// <returns>The first hash that was not looked at; at most the start of the next partition.</returns>

@@ -102,7 +102,7 @@ internal sealed class PartitionListing(KeyspaceData data, ColdReader reader, Key
         {
             if (shard.Table.Find(key.Hash, key.Name) is { } entry)
             {
-                return entry.HasContent && !now.IsPast(entry.Deadline) && !entry.IsAllDue(now) ? data.Types.TypeOf(entry)!.Order : null;
+                return entry.IsLive(now) ? data.Types.TypeOf(entry)!.Order : null;
             }
 
             if (shard.Table.FindBlock(key.Hash, key.Name) is not 0 and uint block)

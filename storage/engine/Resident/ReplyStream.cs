@@ -11,6 +11,9 @@ internal abstract class ReplyStream(IStoreScan scan) : IDisposable
     /// <summary>An estimate of what the store holds for an open scan.</summary>
     public const int ScanBytes = 64 * 1024;
 
+    /// <summary>A part ends after this many steps that wrote nothing, so that other reads get the thread during a long pass.</summary>
+    private const int EmptyStepsPerPart = 1024;
+
     private readonly Lock _lock = new();
     private bool _isStarted;
     private bool _isDisposed;
@@ -24,9 +27,7 @@ internal abstract class ReplyStream(IStoreScan scan) : IDisposable
     /// <summary>The scan at its current row; null after the last.</summary>
     protected IStoreScan? Row { get; private set; }
 
-    protected virtual int StepsPerPart => int.MaxValue;
-
-    /// <summary>Writes until a part is full.</summary>
+    /// <summary>Writes the next part, which may be empty.</summary>
     /// <returns>False when that was the last part.</returns>
     /// <exception cref="StorageException">The store failed, or the node is shutting down.</exception>
     public bool WritePart(RespWriter writer)
@@ -44,11 +45,13 @@ internal abstract class ReplyStream(IStoreScan scan) : IDisposable
                 NextRow();
             }
 
-            // A forwarded reply is collected in one writer, so each part has to add to it.
+            // A forwarded reply is collected in one writer, so a part is measured from where it begins.
             bool hasMore = true;
-            for (long end = (long)writer.Length + PartBytes, steps = 0; hasMore && writer.Length < end && steps < StepsPerPart; steps++)
+            for (long end = (long)writer.Length + PartBytes, emptySteps = 0; hasMore && writer.Length < end && emptySteps < EmptyStepsPerPart;)
             {
+                int before = writer.Length;
                 hasMore = WriteNext(writer);
+                emptySteps += writer.Length == before ? 1 : 0;
             }
 
             return hasMore;
