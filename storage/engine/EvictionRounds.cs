@@ -30,7 +30,7 @@ internal sealed class EvictionRounds : IDisposable
         CancellationToken ending = _ending.Token;
         _evictor = new Evictor(
             data, context, runner, new VictimChoice(sampler, stored, random), Usage, new LedgerTrimmer(data, sampler, stored, random),
-            (database, name) => SlicedEviction.RunAsync(sliced, database, name, ending));
+            (database, name) => SlicedEviction.RunAsync(sliced, database, name, ending), work => Schedule(work));
         var census = new KeyCensus(data, reader, context.Times);
         _evictions = new BackgroundRounds(logger, EvictAsync);
         _censuses = new BackgroundRounds(logger, () => Schedule(() => TakeCensus(census)));

@@ -103,6 +103,39 @@ public sealed class BoundedLedgerTests : IAsyncDisposable
     }
 
     [TestMethod]
+    [DataRow("allkeys-lru")]
+    [DataRow("allkeys-lfu")]
+    public async Task Eviction_OfUnlistedKeys_ReadsFewRowsAndLooksEachUpOnce(string policy)
+    {
+        Bound(policy, keys: 0);
+        Fill("{k}", Keys);
+        await TrimAsync();
+        var store = (SortedStore)_runner.Store;
+        (long rows, long lookups) = (store.RowsRead, store.Lookups);
+
+        await EvictAsync(policy, Keys * 3 / 4);
+
+        long evicted = Keys - _runner.Keyspace.KeyCount;
+        Assert.IsLessThan(5 * evicted, store.RowsRead - rows);
+        Assert.IsLessThan(1.2 * evicted, store.Lookups - lookups);
+    }
+
+    [TestMethod]
+    public async Task Eviction_OfListedKeysOnDisk_ReadsEachOnce()
+    {
+        const int Listed = Limits.LedgerColdRowsMin / 2;
+        Bound("allkeys-lru", keys: 0);
+        Fill("k", Listed);
+        await TrimAsync();
+        var store = (SortedStore)_runner.Store;
+        long rows = store.RowsRead;
+
+        await EvictAsync("allkeys-lru", Listed / 2);
+
+        Assert.IsLessThan(1.2 * (Listed - _runner.Keyspace.KeyCount), store.RowsRead - rows);
+    }
+
+    [TestMethod]
     public async Task UseOnAPeer_SparesAnUnlistedKey()
     {
         Bound("allkeys-lru", keys: 0);

@@ -53,11 +53,11 @@ public sealed class MediumValueTests
         runner.Run("EXPIRE k 100");
         Assert.IsInRange(Value.Length, Value.Length + 100, runner.Keyspace.Statistics.DataBytes);
         await runner.Keyspace.ReloadAsync();
-        long before = store.Lookups;
+        long before = store.RowsRead;
 
         runner.Keyspace.Eviction = options with { BytesMax = 1 };
 
         await Eventually.HoldsAsync("the key is evicted", () => runner.Keyspace.Statistics.EvictedKeys == 1);
-        Assert.AreEqual(1, store.Lookups - before);
+        Assert.AreEqual(1, store.RowsRead - before);
     }
 }

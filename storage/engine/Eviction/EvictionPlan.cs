@@ -79,17 +79,22 @@ internal sealed class PartitionSums
     /// <summary>Keys that the policy may evict.</summary>
     public long Candidates { get; private set; }
 
+    /// <summary>Those of them that have no ledger row.</summary>
+    public long UnlistedCandidates { get; private set; }
+
     public void Add(ushort partition, PartitionLedger table, EvictionPolicy policy)
     {
         Partitions.Add(partition);
         Bytes += table.Bytes;
         Keys += table.Rows + table.UnlistedCount;
-        Candidates += table.CountCandidates(policy) + table.CountUnlistedCandidates(policy);
+        long unlisted = table.CountUnlistedCandidates(policy);
+        Candidates += table.CountCandidates(policy) + unlisted;
+        UnlistedCandidates += unlisted;
     }
 
     public void Clear()
     {
         Partitions.Clear();
-        Bytes = Keys = Candidates = 0;
+        Bytes = Keys = Candidates = UnlistedCandidates = 0;
     }
 }

@@ -7,10 +7,7 @@ namespace Marekvs.Storage.Engine.Eviction;
 /// systematic: each partition gives its part, and hands the fraction on to the next. Drawn keys are reported under their lock.</summary>
 internal sealed class KeySampler(KeyspaceData data, ColdReader reader, Random random)
 {
-    /// <summary>Unlisted keys are drawn in runs of neighbours, to save seeks. The order of the store is random.</summary>
-    private const int RunKeys = 16;
-
-    private const int PageRows = 64;
+    private const int PageRows = 256;
 
     private readonly List<LedgerRow> _drawn = [];
 
@@ -37,9 +34,9 @@ internal sealed class KeySampler(KeyspaceData data, ColdReader reader, Random ra
         }
     }
 
-    /// <summary>Draws a share of the unlisted keys from the store.</summary>
+    /// <summary>Draws a share of the unlisted keys from the store, in runs of neighbours to save seeks. The order of the store is random.</summary>
     /// <exception cref="Abstractions.Storage.StorageException">The store failed.</exception>
-    public void DrawUnlisted(KeyLedger ledger, EvictionPolicy policy, List<ushort> partitions, double rate, Action<StoredKey> take)
+    public void DrawUnlisted(KeyLedger ledger, EvictionPolicy policy, List<ushort> partitions, double rate, int runKeys, Action<StoredKey> take)
     {
         double? due = null;
         foreach (ushort partition in partitions)
@@ -47,7 +44,7 @@ internal sealed class KeySampler(KeyspaceData data, ColdReader reader, Random ra
             foreach (LedgerTable table in ledger[partition].Tables)
             {
                 if (table.Unlisted.CountCandidates(policy) is > 0 and long candidates &&
-                    (due = (due ?? RunKeys * random.NextDouble()) + (rate * candidates)) >= RunKeys)
+                    (due = (due ?? runKeys * random.NextDouble()) + (rate * candidates)) >= runKeys)
                 {
                     long wanted = Math.Min(candidates, (long)due);
                     due -= wanted;
@@ -67,12 +64,14 @@ internal sealed class KeySampler(KeyspaceData data, ColdReader reader, Random ra
         Shard shard = data.ShardOf(partition);
         (ulong first, ulong last) = (KeyHash.FirstOf(partition), KeyHash.FirstOf(partition + 1) - 1);
         ulong middle = first + (ulong)random.NextInt64((long)(last - first));
+        double rowsPerKey = (double)(table.Count + table.Unlisted.Count) / Math.Max(1, table.Unlisted.CountCandidates(policy));
         long found = 0;
         foreach ((ulong low, ulong high) in (ReadOnlySpan<(ulong, ulong)>)[(middle + 1, last), (first, middle)])
         {
             for (ulong? from = low; from <= high && found < wanted;)
             {
-                KeyPage page = reader.Keys.ReadPage(new KeyPageRequest(table.Space, from.Value, PageRows, high));
+                int rows = (int)Math.Clamp((wanted - found) * rowsPerKey, 1, PageRows);
+                KeyPage page = reader.Keys.ReadPage(new KeyPageRequest(table.Space, from.Value, rows, high));
                 from = page.To;
                 lock (shard.Lock)
                 {

@@ -58,8 +58,9 @@ internal sealed class LedgerTrimmer(KeyspaceData data, KeySampler sampler, Ledge
     {
         if (row.IsEstimate)
         {
-            return reader.NameOf(ledger, row.Partition, row.Hash) is { } name &&
-                reader.ReadCold(new ColdKey(row.Hash, row.Partition, name), stored => ledger.TryUnlist(row, stored));
+            bool isUnlisted = false;
+            reader.Find(ledger, row, stored => isUnlisted = ledger.TryUnlist(row, stored));
+            return isUnlisted;
         }
 
         Shard shard = data.ShardOf(row.Partition);

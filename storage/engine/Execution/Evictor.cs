@@ -9,10 +9,11 @@ namespace Marekvs.Storage.Engine.Execution;
 
 /// <summary>Deletes keys while the data is beyond its bound, and tells the writes that wait whether there is room. It
 /// deletes as DEL does, so journal, peers, watches and tracking need know nothing of eviction.</summary>
-/// <remarks><c>evictInSlices</c> takes the database and name of a key that is too costly to delete in one call.</remarks>
+/// <remarks><c>evictInSlices</c> takes the database and name of a key that is too costly to delete in one call.
+/// <c>schedule</c> starts background work.</remarks>
 internal sealed class Evictor(
     KeyspaceData data, CausalContext context, CallRunner runner, VictimChoice choice, SharedUsage usage, LedgerTrimmer trimmer,
-    Func<int, byte[], Task<bool>> evictInSlices)
+    Func<int, byte[], Task<bool>> evictInSlices, Func<Action, Task> schedule)
 {
     private readonly EvictionPlan _plan =
         new(context.Presence.IsHere, partition => usage.IsInEvictingRegion && context.Cluster.Leads(partition));
@@ -44,12 +45,20 @@ internal sealed class Evictor(
                     _waiting.Add(write);
                 }
             }
-            while (data.Ledger is { } ledger && context.Cluster.IsServing() && await StepAsync(ledger).ConfigureAwait(false));
+            while (data.Ledger is { } ledger && context.Cluster.IsServing() && await ScheduleStepAsync(ledger).ConfigureAwait(false));
         }
         finally
         {
             Resume(hasRoom: true);
         }
+    }
+
+    /// <summary>A step that waits for the store ends on a reader thread. That must not keep the round, which lasts as long as writes come.</summary>
+    private async Task<bool> ScheduleStepAsync(KeyLedger ledger)
+    {
+        Task<bool>? step = null;
+        await schedule(() => step = StepAsync(ledger)).ConfigureAwait(false);
+        return await step!.ConfigureAwait(false);
     }
 
     /// <returns>Whether there may be more to do.</returns>

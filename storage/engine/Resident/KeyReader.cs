@@ -27,6 +27,22 @@ internal sealed class KeyReader(KeyspaceData data, IStore store, ElementReader e
     /// <exception cref="StorageException">The store failed.</exception>
     public KeyEntry Read(in ColdKey key) => Decode(key, store.Get(RowKey(key)));
 
+    /// <summary>The <see cref="ColdKey.HeadOnly"/> form of a counted key with a hash, for callers that keep no names.</summary>
+    /// <exception cref="StorageException">The store failed.</exception>
+    public KeyEntry? ReadHead(int space, ulong hash)
+    {
+        using IStoreScan scan = store.Scan(StorageKeys.Head(space, hash), StorageKeys.Head(space, hash + 1));
+        while (scan.MoveNext())
+        {
+            if (HeadRow.Read(scan.Value).TypeOrder is not null)
+            {
+                return Decode(new ColdKey(hash, KeyHash.PartitionOf(hash), StorageKeys.NameIn(scan.Key).ToArray()).HeadOnly(), scan.Value);
+            }
+        }
+
+        return null;
+    }
+
     /// <summary>Makes an entry from a head row, which is empty for an absent key.</summary>
     /// <remarks>Only a large key costs more reads. They see no common snapshot, so the result is valid only if the key is not in memory
     /// afterwards and <see cref="Shard.StoreVersion"/> is what it was before the head row was read.</remarks>
