@@ -104,7 +104,7 @@ internal sealed class LiteDbStore : IStore
         Volatile.Write(ref _durable, file.State.Watermark);
     });
 
-    public void ReclaimDeleted()
+    public void ReclaimDeleted(bool isDiskFull = false)
     {
         if (IsReclaiming || _inspectedCommits == _state.Commits)
         {

@@ -16,7 +16,9 @@ internal sealed class GarbageEstimate(Database db)
 
     private long _rows;
     private int _unsampled;
+    private long _batchBytes;
 
+    /// <summary>The garbage of the batches that were committed.</summary>
     public long Bytes { get; private set; }
 
     /// <summary>The smallest key concerned, without the prefix of <see cref="RowKey"/>.</summary>
@@ -49,10 +51,13 @@ internal sealed class GarbageEstimate(Database db)
     /// <summary>Counts the bytes of a deleted range.</summary>
     public void Add(ReadOnlySpan<byte> first, ReadOnlySpan<byte> last, long bytes)
     {
-        Bytes += bytes;
+        _batchBytes += bytes;
         First = First is null || first.SequenceCompareTo(First) < 0 ? first.ToArray() : First;
         Last = last.SequenceCompareTo(Last) > 0 ? last.ToArray() : Last;
     }
+
+    /// <summary>Ends what was counted for a batch. One that has failed is counted again when it is retried.</summary>
+    public void EndBatch(bool isCommitted) => (Bytes, _batchBytes) = (Bytes + (isCommitted ? _batchBytes : 0), 0);
 
     /// <summary>Samples densely again, so that a few large rows are not missed after many small ones.</summary>
     public void RestartSampling() => (_rows, _unsampled) = (0, 0);

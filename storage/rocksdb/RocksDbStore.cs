@@ -39,7 +39,7 @@ internal sealed class RocksDbStore : IStore
     private int _openFilesMax;
     private long _bufferBytes;
     private long _wantedBufferBytes;
-    private string _errorsBefore;
+    private long _errorsBefore;
     private ulong _watermark;
     private ulong _durable;
 
@@ -64,7 +64,7 @@ internal sealed class RocksDbStore : IStore
             _db = new Database(context.Path, RocksDbSettings.Build(context.Settings), _givenCacheBytes ?? RocksDbSettings.CacheBytes);
             try
             {
-                _errorsBefore = BackgroundErrors();
+                _errorsBefore = _db.BackgroundErrors;
                 _watermark = WatermarkOf(_db.Get(RowKey.Watermark));
                 _durable = _watermark;
                 _files = new SortedFiles(_db, _path);
@@ -186,7 +186,7 @@ internal sealed class RocksDbStore : IStore
 
         Volatile.Write(ref _watermark, batch.Watermark ?? _watermark);
         _hasCheckpoint |= batch.Watermark is not null;
-        largeRanges.ForEach(_reclaimer.AddDeleted);
+        _reclaimer.NoteCommitted(largeRanges);
     }
 
     public void Load(WriteBatch batch)
@@ -217,7 +217,7 @@ internal sealed class RocksDbStore : IStore
         try
         {
             _db.Flush();
-            _errorsBefore = BackgroundErrors();
+            _errorsBefore = _db.BackgroundErrors;
             LetFilesMerge(_mergesFiles || !_isLoading);
         }
         catch (RocksDbException e)
@@ -229,21 +229,21 @@ internal sealed class RocksDbStore : IStore
     public void Reclaim()
     {
         _reclaimer.AddAll();
-        if (BackgroundErrors() != "0")
+        if (_db.BackgroundErrors != 0)
         {
             // Once it has run out of room it merges only files that fit twice, however little would be left of them.
             throw new StorageException($"rocksdb in {_path} has no disk space for compaction") { HoldsUnwritten = true };
         }
     }
 
-    public void ReclaimDeleted()
+    public void ReclaimDeleted(bool isDiskFull = false)
     {
         ObjectDisposedException.ThrowIf(_isDisposed, this);
         try
         {
-            if (!_isLoading)
+            if (!_isLoading && !_reclaimer.TryAddWorthwhile(isDiskFull))
             {
-                _reclaimer.AddWorthwhile();
+                throw new StorageException($"rocksdb in {_path} ran out of disk space, and is reopened to compact deleted data") { MustReopen = true };
             }
         }
         catch (RocksDbException e)
@@ -425,8 +425,14 @@ internal sealed class RocksDbStore : IStore
             _db.Write(native);
             return true;
         }
-        catch (RocksDbException e) when (RocksDbFailure.IsWait(e) && BackgroundErrors() == _errorsBefore)
+        catch (RocksDbException e) when (RocksDbFailure.IsWait(e) && _db.BackgroundErrors == _errorsBefore)
         {
+            return false;
+        }
+        catch (RocksDbException e) when (RocksDbFailure.IsWait(e) && _mergesFiles)
+        {
+            // The compaction that it waits for has no room, and only deletes can make some. The next flush switches it on again.
+            LetFilesMerge(false);
             return false;
         }
         catch (RocksDbException e)
@@ -434,9 +440,6 @@ internal sealed class RocksDbStore : IStore
             throw RocksDbFailure.AtWriting("cannot be written", _path, e);
         }
     }
-
-    /// <summary>How often rows could not be brought to files.</summary>
-    private string BackgroundErrors() => _db.GetProperty("rocksdb.background-errors");
 
     private static void Append(NativeBatch native, in BatchRow row, Span<byte> buffer)
     {

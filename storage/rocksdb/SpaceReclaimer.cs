@@ -23,6 +23,9 @@ internal sealed class SpaceReclaimer : IDisposable
     private const int GarbageShare = 8;
     private const long GarbageBytesMin = 1024 * 1024;
 
+    /// <summary>The disk space for one manual and one automatic compaction.</summary>
+    private const long CompactionRoomBytes = 2 * RocksDbSettings.CompactionBytesMax;
+
     private static readonly (byte[] From, byte[] To) Everything = (RowKey.Watermark.ToArray(), RowKey.End);
 
     private readonly Database _db;
@@ -37,7 +40,7 @@ internal sealed class SpaceReclaimer : IDisposable
     public SpaceReclaimer(Database db, string path, RangeCompactor compactor)
     {
         (_db, _path, _compactor) = (db, path, compactor);
-        _hasOldFiles = db.SizeOf(Everything.From, Everything.To) >= LargeRangeBytes;
+        _hasOldFiles = StoredBytes >= LargeRangeBytes;
         _thread = new Thread(() => OutOfMemoryGuard.Run(Run)) { IsBackground = true, Name = "rocksdb-reclaimer" };
         _thread.Start();
     }
@@ -45,10 +48,18 @@ internal sealed class SpaceReclaimer : IDisposable
     /// <summary>Whether a range waits or is being compacted.</summary>
     public bool IsBusy => Volatile.Read(ref _unfinished) > 0;
 
+    private long FreeBytes => new DriveInfo(_path).AvailableFreeSpace;
+
+    private long StoredBytes => _db.SizeOf(Everything.From, Everything.To);
+
+    /// <summary>Once RocksDB has run out of room, it compacts only files that fit twice, however little would be left of them.</summary>
+    private bool RefusesToCompact => _db.BackgroundErrors != 0 && FreeBytes < 2 * Math.Min(StoredBytes, CompactionRoomBytes);
+
     /// <summary>Estimates the garbage that a batch is about to leave.</summary>
-    /// <returns>The ranges for <see cref="AddDeleted"/> once it is written.</returns>
+    /// <returns>The ranges for <see cref="NoteCommitted"/> once it is written.</returns>
     public List<DeletedRange> Inspect(WriteBatch batch)
     {
+        Array.ForEach(_tables, static table => table?.EndBatch(isCommitted: false));
         List<DeletedRange> large = [];
         try
         {
@@ -72,41 +83,49 @@ internal sealed class SpaceReclaimer : IDisposable
         return large;
     }
 
-    /// <summary>Queues the compaction of a large deleted range, or counts it as garbage if too many wait.</summary>
-    public void AddDeleted(DeletedRange range)
+    /// <summary>The batch that was inspected last is in the store.</summary>
+    public void NoteCommitted(List<DeletedRange> largeRanges)
     {
-        if (Volatile.Read(ref _unfinished) < RangesWaitingMax)
-        {
-            Add((range.From, range.To));
-        }
-        else
-        {
-            TableOf(RowKey.KeyOf(range.From)).Add(RowKey.KeyOf(range.From), RowKey.KeyOf(range.To), range.Bytes);
-        }
+        largeRanges.ForEach(AddDeleted);
+        Array.ForEach(_tables, static table => table?.EndBatch(isCommitted: true));
     }
 
     /// <summary>Queues the ranges that hold much garbage.</summary>
-    public void AddWorthwhile()
+    /// <param name="isDiskFull">Whether to try even if the result may not fit, provided that much is to be gained.</param>
+    /// <returns>False if much is to be gained, but the database has to be reopened first.</returns>
+    public bool TryAddWorthwhile(bool isDiskFull)
     {
         if (IsBusy)
         {
-            return;
+            return true;
         }
 
-        if (_hasOldFiles)
+        long newBytes = _tables.Sum(static table => table?.Bytes ?? 0);
+        long muchBytes = Math.Max(GarbageBytesMin, StoredBytes / GarbageShare);
+        Array.ForEach(_tables, static table => table?.RestartSampling());
+        if (RefusesToCompact)
         {
-            _hasOldFiles = false;
-            AddIfWorthwhile(Everything, EstimateFromFiles());
+            // The estimate from the files does not count, because it would be the same after reopening.
+            return newBytes < muchBytes;
         }
 
+        long oldBytes = _hasOldFiles ? EstimateFromFiles() : 0;
+        if (!HasDiskRoom(oldBytes + newBytes) && !(isDiskFull && oldBytes + newBytes >= muchBytes))
+        {
+            return true;
+        }
+
+        _hasOldFiles = false;
+        AddIfWorthwhile(Everything, oldBytes);
         foreach (ref GarbageEstimate? table in _tables.AsSpan())
         {
-            table?.RestartSampling();
             if (table is { First: { } first } && AddIfWorthwhile((RowKey.ToArray(first), RowKey.ToArray(table.Last)), table.Bytes))
             {
                 table = null;
             }
         }
+
+        return true;
     }
 
     /// <summary>Compacts everything, once what waits is done: single deleted rows take their space until
@@ -128,6 +147,21 @@ internal sealed class SpaceReclaimer : IDisposable
         _ranges.Add(range);
     }
 
+    /// <summary>Queues the compaction of a large deleted range. If that cannot run, what is left of the range counts as garbage.</summary>
+    private void AddDeleted(DeletedRange range)
+    {
+        bool isQueued = Volatile.Read(ref _unfinished) < RangesWaitingMax;
+        if (!isQueued || RefusesToCompact)
+        {
+            TableOf(RowKey.KeyOf(range.From)).Add(RowKey.KeyOf(range.From), RowKey.KeyOf(range.To), _db.SizeOf(range.From, range.To));
+        }
+
+        if (isQueued)
+        {
+            Add((range.From, range.To));
+        }
+    }
+
     private GarbageEstimate TableOf(ReadOnlySpan<byte> key) => _tables[key.IsEmpty ? 0 : key[0]] ??= new GarbageEstimate(_db);
 
     private void InspectRange(ReadOnlySpan<byte> first, ReadOnlySpan<byte> end, List<DeletedRange> large)
@@ -146,7 +180,7 @@ internal sealed class SpaceReclaimer : IDisposable
 
     private bool AddIfWorthwhile((byte[] From, byte[] To) range, long garbageBytes)
     {
-        if (garbageBytes < GarbageBytesMin || garbageBytes < _db.SizeOf(range.From, range.To) / GarbageShare || !HasDiskRoom())
+        if (garbageBytes < GarbageBytesMin || garbageBytes < _db.SizeOf(range.From, range.To) / GarbageShare)
         {
             return false;
         }
@@ -155,9 +189,8 @@ internal sealed class SpaceReclaimer : IDisposable
         return true;
     }
 
-    /// <summary>A compaction that fills the disk stops writes. On a nearly full disk the caller decides, by <see cref="AddAll"/>.</summary>
-    private bool HasDiskRoom() => new DriveInfo(_path).AvailableFreeSpace >=
-        Math.Min(_db.SizeOf(Everything.From, Everything.To), 2 * RocksDbSettings.CompactionBytesMax);
+    /// <summary>A compaction that fills the disk stops writes.</summary>
+    private bool HasDiskRoom(long garbageBytes) => FreeBytes >= Math.Min(StoredBytes - garbageBytes, CompactionRoomBytes);
 
     /// <summary>Estimates do not survive a restart. Then each delete in the files counts as a row of twice the average size, since it
     /// is a row itself, and each deleted range as <see cref="GarbageBytesMin"/>.</summary>
@@ -165,7 +198,7 @@ internal sealed class SpaceReclaimer : IDisposable
     {
         string[] words = _db.GetProperty("rocksdb.aggregated-table-properties").Split([';', '='], StringSplitOptions.TrimEntries);
         long Count(string name) => Array.IndexOf(words, name) is >= 0 and int at ? long.Parse(words[at + 1], CultureInfo.InvariantCulture) : 0;
-        long rowBytes = _db.SizeOf(Everything.From, Everything.To) / Math.Max(1, Count("# entries"));
+        long rowBytes = StoredBytes / Math.Max(1, Count("# entries"));
         return (Count("# deletions") * 2 * rowBytes) + (Count("# range deletions") * GarbageBytesMin);
     }
 

@@ -103,6 +103,28 @@ public sealed class RocksDbCompactionTests : StorageContract<RocksDbProvider>
         Assert.IsLessThan(RowBytes, db.SizeOf(range.From, RowKey.End));
     }
 
+    [TestMethod]
+    public void Garbage_OfABatchThatIsRetried_CountsOnce()
+    {
+        var settings = new ProviderSettings(Provider.Settings, new Dictionary<string, string>());
+        Fill(settings);
+        using var db = new Database(Folder.Path, RocksDbSettings.Build(settings), cacheBytes: RowBytes);
+        var estimate = new GarbageEstimate(db);
+        var batch = new WriteBatch();
+        batch.Delete([1]);
+        foreach (bool isCommitted in (bool[])[false, false, true])
+        {
+            foreach (BatchRow row in batch)
+            {
+                estimate.Add(row);
+            }
+
+            estimate.EndBatch(isCommitted);
+        }
+
+        Assert.AreEqual(RowBytes, estimate.Bytes, delta: 100);
+    }
+
     private static void Damage(string path)
     {
         using var file = new FileStream(path, FileMode.Open, FileAccess.Write, FileShare.ReadWrite);

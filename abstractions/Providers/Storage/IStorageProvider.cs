@@ -99,8 +99,10 @@ public interface IStore : IDisposable
 
     /// <summary>Begins to free the disk space of deleted rows, where there is enough of it to be worth the work. Called a few times
     /// a minute, from the thread that commits.</summary>
-    /// <exception cref="StorageException">The store failed.</exception>
-    void ReclaimDeleted()
+    /// <param name="isDiskFull">Whether writes are about to be refused, so that an attempt is worth making even if it may not fit.</param>
+    /// <exception cref="StorageException">The store failed, or can only do that after it is reopened (<see cref="StorageException.MustReopen"/>).
+    /// </exception>
+    void ReclaimDeleted(bool isDiskFull = false)
     {
     }
 
@@ -160,7 +162,7 @@ public sealed record StorageContext(string Path, ProviderSettings Settings, ILog
 /// <param name="inner">The provider's own exception.</param>
 public sealed class StorageException(string message, Exception? inner = null) : Exception(message, inner)
 {
-    /// <summary>Whether the store takes nothing more until it is opened again. The node does so, and brings the store
+    /// <summary>Whether the store cannot go on until it is opened again. The node does so, and brings the store
     /// up to date from its journal.</summary>
     public bool MustReopen { get; init; }
 

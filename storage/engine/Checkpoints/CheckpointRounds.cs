@@ -179,13 +179,24 @@ internal sealed class CheckpointRounds(
         }
     }
 
-    /// <summary>Has the store free the space of deleted rows at intervals. On a nearly full disk <see cref="DiskRoom"/> decides.</summary>
+    /// <summary>Has the store free the space of deleted rows at intervals. <see cref="DiskRoom"/> hears only of clients' deletes, not of
+    /// expiry, so this runs on a full disk too.</summary>
     public void ReclaimIfDue()
     {
-        if (time.GetElapsedTime(_reclaimedAt) >= ReclaimInterval && !IsRunning && !journal.IsTight && !journal.HasFailed)
+        if (time.GetElapsedTime(_reclaimedAt) < ReclaimInterval || IsRunning || journal.HasFailed)
         {
-            _reclaimedAt = time.GetTimestamp();
-            Between(store.ReclaimDeleted);
+            return;
+        }
+
+        _reclaimedAt = time.GetTimestamp();
+        try
+        {
+            Between(() => store.ReclaimDeleted(isDiskFull: journal.IsTight));
+        }
+        catch (StorageException e) when (e.MustReopen)
+        {
+            _storeFailed.TrySetResult();
+            throw;
         }
     }
 

@@ -39,6 +39,9 @@ internal sealed unsafe class Database : IDisposable
 
     public BlockCache Cache { get; }
 
+    /// <summary>How many flushes and compactions have failed since it was opened.</summary>
+    public long BackgroundErrors => long.Parse(GetProperty("rocksdb.background-errors"), CultureInfo.InvariantCulture);
+
     public byte[]? Get(ReadOnlySpan<byte> key) => Get(key, _reading);
 
     /// <summary>Reads the values of keys that are concatenated in one buffer.</summary>

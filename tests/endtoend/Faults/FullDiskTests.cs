@@ -129,17 +129,7 @@ public sealed class FullDiskTests
         const int Left = 10;
         using var ports = new ReservedPorts();
         using var disk = new MemoryDisk(DiskMegabytes);
-        using NodeProcess node = await NodeProcess.StartAsync(new NodeSettings
-        {
-            DataDirectory = Directory.CreateDirectory(disk.File("data")).FullName,
-            RespAddress = string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{ports.Next()}"),
-            Environment = new Dictionary<string, string>
-            {
-                ["MAREKVS_SEGMENT"] = "8mb",
-                ["MAREKVS_CHECKPOINT_SECONDS"] = "1",
-                ["MAREKVS_STORAGE_COMPRESSION"] = "none",
-            },
-        });
+        using NodeProcess node = await NodeProcess.StartAsync(Uncompressed(disk, ports));
         int acknowledged = 0;
         using (RespClient client = node.Connect())
         {
@@ -166,6 +156,60 @@ public sealed class FullDiskTests
             Assert.AreEqual(Left + 1, reader.Call("DBSIZE").Integer);
         });
         Assert.IsFalse(node.HasExited);
+    }
+
+    /// <summary>Each <c>SAVE</c> makes a file. At 36, RocksDB would stop all writes, including the deletes that could make room.</summary>
+    [TestMethod]
+    public async Task NoRoomToCompact_StillTakesCheckpoints()
+    {
+        const int Keys = 700;
+        const int BytesFreed = 55 * 1024 * 1024;
+        using var ports = new ReservedPorts();
+        using var disk = new MemoryDisk(DiskMegabytes);
+        using NodeProcess node = await NodeProcess.StartAsync(Uncompressed(disk, ports));
+        using RespClient client = node.Connect();
+        SampleData.Write(client, 0, Keys, ValueBytes);
+        Assert.IsFalse(client.Call("SAVE").IsError);
+        using (FileStream ballast = File.OpenWrite(disk.Fill()))
+        {
+            ballast.SetLength(ballast.Length - BytesFreed);
+        }
+
+        for (int file = 0; file < 40; file++)
+        {
+            await Eventually.HoldsAsync($"checkpoint {file}", () => !Set(client, file).IsError && !client.Call("SAVE").IsError);
+        }
+    }
+
+    [TestMethod]
+    public async Task FullOfItsOwnData_KeysExpire_TakesWritesAgain()
+    {
+        const int Left = 10;
+        const int KeysInFile = 25;
+        using var ports = new ReservedPorts();
+        using var disk = new MemoryDisk(DiskMegabytes);
+        using NodeProcess node = await NodeProcess.StartAsync(Uncompressed(disk, ports));
+        using (RespClient client = node.Connect())
+        {
+            Assert.AreEqual("+OK", SampleData.Answer(client.Call("DEBUG", "SET-ACTIVE-EXPIRE", "0")));
+            SampleData.Write(client, 0, Left, ValueBytes);
+            int next = Left;
+            await Eventually.HoldsAsync("the store finds no room", 5 * Eventually.Patience, () =>
+            {
+                int end = next + KeysInFile;
+                while (next < end && !client.Call("SET", SampleData.Key(next), SampleData.Value(next, ValueBytes), "EX", "5").IsError)
+                {
+                    next++;
+                }
+
+                return client.Call("SAVE").IsError && next < end;
+            });
+            client.Call("DEBUG", "SET-ACTIVE-EXPIRE", "1");
+        }
+
+        await Eventually.HoldsAsync(
+            "the space is back", TimeSpan.FromMinutes(2), () => new DriveInfo(disk.Path).AvailableFreeSpace > DiskMegabytes * 1024 * 1024 * 3 / 4);
+        await RecoversAsync(node, writer => !Set(writer, Left).IsError, reader => SampleData.AssertAllThere(reader, 0, Left + 1, ValueBytes));
     }
 
     /// <summary>The disk holds three segments of the usual size, and the journal goes through more.</summary>
@@ -218,6 +262,19 @@ public sealed class FullDiskTests
         await RecoversAsync(
             node, writer => !writer.Call("SAVE").IsError, reader => Assert.AreEqual(Keys - 1, reader.Call("DBSIZE").Integer));
     }
+
+    private static NodeSettings Uncompressed(MemoryDisk disk, ReservedPorts ports) => new()
+    {
+        DataDirectory = Directory.CreateDirectory(disk.File("data")).FullName,
+        RespAddress = string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{ports.Next()}"),
+        Environment = new Dictionary<string, string>
+        {
+            ["MAREKVS_SEGMENT"] = "8mb",
+            ["MAREKVS_CHECKPOINT_SECONDS"] = "1",
+            ["MAREKVS_STORAGE_COMPRESSION"] = "none",
+            ["MAREKVS_ENABLE_DEBUG_COMMAND"] = "yes",
+        },
+    };
 
     /// <summary>Waits until a write is taken, and checks the data then. A node whose store has met the full disk starts
     /// anew some time after there is room, which ends its connections.</summary>
