@@ -299,7 +299,7 @@ internal sealed class ChunkJoins(
         }
 
         JournalEntry.EndRecord(_body, token);
-        if (journal.TryAppend(_body.Written, 1, clear.Stamp, Stamp.Zero, default) < 0)
+        if (journal.TryAppend(_body.Written, 1, clear.Stamp, Stamp.Zero, default, onlyDeletes: clear.IsOfEverything) < 0)
         {
             return false;
         }
