@@ -65,6 +65,9 @@ internal sealed class LiteDbFile : IDisposable
 
     public long LogBytes => _log.Length;
 
+    /// <summary>By how much a checkpoint extends the file.</summary>
+    public long MissingBytes => Math.Max(0, (Pages * PageBytes) - new FileInfo(_path).Length);
+
     /// <summary>The memory of the page cache, which never shrinks.</summary>
     public long CacheBytes => new Collection(_engine, "$database").First()["cache"]["extendPages"].AsInt64 * PageBytes;
 
@@ -110,7 +113,7 @@ internal sealed class LiteDbFile : IDisposable
     private void CheckLength()
     {
         // The library's own figure for the size overflows at 2 GiB.
-        if (new FileInfo(_path).Length < Pages * PageBytes)
+        if (MissingBytes > 0)
         {
             throw new InvalidDataException("the file is cut short");
         }

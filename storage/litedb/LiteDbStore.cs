@@ -89,7 +89,13 @@ internal sealed class LiteDbStore : IStore
         ArgumentNullException.ThrowIfNull(batch);
         Write("cannot be written; nothing of the batch was applied", file =>
         {
-            EnsureRoom((2L * batch.ByteCount) + (batch.Count * RowBytesMax));
+            long bytes = (2L * batch.ByteCount) + (batch.Count * RowBytesMax);
+            if (!HasRoom(file.LogBytes + bytes))
+            {
+                EmptyLog(file);
+            }
+
+            EnsureRoom(file.LogBytes + bytes);
             ulong watermark = batch.Watermark ?? file.State.Watermark;
             KeepForScans(file.Rows, batch);
             file.Commit(rows => rows.Apply(batch), watermark);
@@ -97,12 +103,7 @@ internal sealed class LiteDbStore : IStore
         });
     }
 
-    public void Flush() => Write("cannot be flushed", file =>
-    {
-        EnsureRoom(0);
-        file.Checkpoint();
-        Volatile.Write(ref _durable, file.State.Watermark);
-    });
+    public void Flush() => Write("cannot be flushed", EmptyLog);
 
     public void ReclaimDeleted(bool isDiskFull = false)
     {
@@ -195,7 +196,7 @@ internal sealed class LiteDbStore : IStore
             {
                 while (!_isClosing && Read(file => _copy is not null && copy.CopyNext(file.Rows)))
                 {
-                    EnsureRoom(CompactedCopy.WorkingBytes);
+                    EnsureRoom(LengthOf(_logPath) + CompactedCopy.WorkingBytes);
                 }
 
                 SwitchTo(copy);
@@ -223,7 +224,7 @@ internal sealed class LiteDbStore : IStore
                 return;
             }
 
-            EnsureRoom(CompactedCopy.WorkingBytes);
+            EnsureRoom(LengthOf(_logPath) + CompactedCopy.WorkingBytes);
             copy.Finish(_state);
 
             // Both files have the same rows from here on, so after a failure either may be opened.
@@ -253,15 +254,24 @@ internal sealed class LiteDbStore : IStore
         }
     }
 
+    /// <summary>Only new pages need room for that. A log of deletes may be far longer than the free space.</summary>
+    private void EmptyLog(LiteDbFile file)
+    {
+        EnsureRoom(file.MissingBytes);
+        file.Checkpoint();
+        Volatile.Write(ref _durable, file.State.Watermark);
+    }
+
+    private bool HasRoom(long bytes) => FreeDiskBytes() >= bytes + RoomKept;
+
     /// <summary>LiteDB writes its log in the background and forgets a failure there, so room has to be certain before:
     /// for what is written now, and for moving all of the log into the file later.</summary>
     private void EnsureRoom(long bytes)
     {
-        long free = FreeDiskBytes();
-        if (free < LengthOf(_logPath) + bytes + RoomKept)
+        if (!HasRoom(bytes))
         {
             throw new StorageException(
-                $"litedb in {_path} cannot be written: {free} bytes are free on the disk; make room, writing goes on " +
+                $"litedb in {_path} cannot be written: {FreeDiskBytes()} bytes are free on the disk; make room, writing goes on " +
                 "by itself");
         }
     }

@@ -250,6 +250,31 @@ public sealed class FullDiskTests
         await RecoversAsync(node, writer => !Set(writer, Left).IsError, reader => SampleData.AssertAllThere(reader, 0, Left + 1, ValueBytes));
     }
 
+    /// <summary>Each deleted page is also written to the log, which then exceeds the free space.</summary>
+    [TestMethod]
+    public async Task LiteDb_WithALongLogOfDeletes_MovesItIntoItsFile()
+    {
+        const int Keys = 650;
+        using var ports = new ReservedPorts();
+        using var disk = new MemoryDisk(DiskMegabytes);
+        using NodeProcess node = await NodeProcess.StartAsync(Uncompressed(disk, ports) with
+        {
+            Storage = "litedb",
+            Environment = new Dictionary<string, string> { ["MAREKVS_SEGMENT"] = "8mb" },
+        });
+        using RespClient client = node.Connect();
+        for (int from = 0; from < Keys; from += 50)
+        {
+            SampleData.Write(client, from, 50, ValueBytes);
+            Assert.IsFalse(client.Call("SAVE").IsError);
+        }
+
+        Assert.AreEqual(Keys, client.Call(["DEL", .. Enumerable.Range(0, Keys).Select(SampleData.Key)]).Integer);
+
+        await RecoversAsync(
+            node, writer => !Set(writer, 0).IsError && !writer.Call("SAVE").IsError, reader => SampleData.AssertAllThere(reader, 0, 1, ValueBytes));
+    }
+
     /// <summary>The disk holds three segments of the usual size, and the journal goes through more.</summary>
     [TestMethod]
     public async Task SmallDisk_WithFewKeysWrittenAndDeleted_NeverRefuses()
