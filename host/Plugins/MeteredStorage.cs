@@ -95,7 +95,9 @@ internal sealed class MeteredStore(IStore inner, StoreObservers meters) : IStore
 
     public void Reclaim() => inner.Reclaim();
 
-    public void ReclaimDeleted(bool isDiskFull = false) => inner.ReclaimDeleted(isDiskFull);
+    public void ReclaimDeleted() => inner.ReclaimDeleted();
+
+    public void ReclaimDeleted(bool isDiskFull) => inner.ReclaimDeleted(isDiskFull);
 
     public StoreMemory Resize(StoreMemory offer) => inner.Resize(offer);
 

@@ -105,7 +105,7 @@ internal sealed class LiteDbStore : IStore
 
     public void Flush() => Write("cannot be flushed", EmptyLog);
 
-    public void ReclaimDeleted(bool isDiskFull = false)
+    public void ReclaimDeleted()
     {
         if (IsReclaiming || _inspectedCommits == _state.Commits)
         {

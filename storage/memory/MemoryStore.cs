@@ -80,7 +80,7 @@ internal sealed class MemoryStore : IStore
         FlushChanges();
     }
 
-    public void ReclaimDeleted(bool isDiskFull = false)
+    public void ReclaimDeleted()
     {
         if (_state.Count < _flushed.Count - (_flushed.Count / GarbageShare))
         {

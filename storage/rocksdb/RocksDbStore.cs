@@ -236,7 +236,9 @@ internal sealed class RocksDbStore : IStore
         }
     }
 
-    public void ReclaimDeleted(bool isDiskFull = false)
+    public void ReclaimDeleted() => ReclaimDeleted(isDiskFull: false);
+
+    public void ReclaimDeleted(bool isDiskFull)
     {
         ObjectDisposedException.ThrowIf(_isDisposed, this);
         try

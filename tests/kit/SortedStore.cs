@@ -213,7 +213,7 @@ public sealed class SortedStore : IStore
     /// <inheritdoc/>
     public void ClearCache() => CacheClears++;
 
-    public void ReclaimDeleted(bool isDiskFull = false) => RowsAtReclaim = Count;
+    public void ReclaimDeleted() => RowsAtReclaim = Count;
 
     public byte[]?[] MultiGet(IReadOnlyList<byte[]> keys)
     {
