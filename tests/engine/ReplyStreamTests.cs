@@ -137,15 +137,16 @@ public sealed class ReplyStreamTests : IAsyncDisposable
         Assert.StartsWith($"*{Unsaved + 1}\r\n", await FinishAsync(call));
     }
 
-    /// <summary>Collects all parts in one writer, as for a forwarded command. Each part is short, and skips few rows.</summary>
+    /// <summary>Collects all parts in one writer, as for a forwarded command. Each part is short, and empty only if it ends at its limit of skipped rows.</summary>
     private async Task<string> FinishAsync(SteppedCall call)
     {
         var store = (SortedStore)_runner.Store;
         var rest = new RespWriter();
         for ((int length, long rows) = (0, store.RowsRead); await call.Ticket.WritePartAsync(rest); (length, rows) = (rest.Length, store.RowsRead))
         {
-            Assert.IsLessThan(2 * Limits.ReplyPartBytes, rest.Length - length);
-            Assert.IsLessThan(1100, store.RowsRead - rows - rest.Written[length..].Count((byte)'$'));
+            long skipped = store.RowsRead - rows - rest.Written[length..].Count((byte)'$');
+            Assert.IsInRange(skipped < 900 ? 1 : 0, 2 * Limits.ReplyPartBytes, rest.Length - length);
+            Assert.IsLessThan(1100, skipped);
         }
 
         return call.Reply + Encoding.Latin1.GetString(rest.Written);

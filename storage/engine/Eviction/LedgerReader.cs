@@ -25,17 +25,18 @@ internal sealed class LedgerReader(KeyspaceData data, ColdReader reader)
                     return resident;
                 }
 
+                bool isCurrent = readAt == shard.StoreVersion;
                 if (ledger[row.Partition].TableWith(row.Hash) is not { } table || data.Purge.Hides(table.Space, row.Partition) ||
-                    (readAt == shard.StoreVersion && stored is null))
+                    (isCurrent && stored is null))
                 {
                     ledger.Remove(row.Partition, row.Hash);
                     return null;
                 }
 
-                if (readAt == shard.StoreVersion)
+                if (isCurrent && stored is not null)
                 {
-                    useCold(stored!);
-                    return stored!.Name;
+                    useCold(stored);
+                    return stored.Name;
                 }
 
                 (space, readAt) = (table.Space, shard.StoreVersion);
