@@ -40,7 +40,7 @@ internal sealed class TransactionQueue(ClientRegistry clients)
         {
             error = "ERR Command not allowed inside a transaction"u8;
         }
-        else if (entry.Spec.Has(CommandFlags.Write) && Keyspace!.WriteRefusal is { IsEmpty: false } refusal)
+        else if (entry.Spec.Has(CommandFlags.Write) && Keyspace!.FindWriteRefusal(entry.Spec) is { IsEmpty: false } refusal)
         {
             error = refusal;
         }

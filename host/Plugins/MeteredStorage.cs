@@ -97,8 +97,6 @@ internal sealed class MeteredStore(IStore inner, StoreObservers meters) : IStore
 
     public void ReclaimDeleted() => inner.ReclaimDeleted();
 
-    public void ReclaimDeleted(bool isDiskFull) => inner.ReclaimDeleted(isDiskFull);
-
     public StoreMemory Resize(StoreMemory offer) => inner.Resize(offer);
 
     public void ClearCache() => inner.ClearCache();

@@ -5,11 +5,14 @@ using Microsoft.Extensions.Logging;
 namespace Marekvs.Storage.Engine;
 
 /// <summary>Work that a timer asks for again and again: one round at a time, and none once it has ended.</summary>
-/// <param name="logger">Hears of a failure, once for as long as it stays the same.</param>
+/// <param name="logger">Hears of a failure, once for as long as it keeps recurring.</param>
 /// <param name="steps">A round. One that fails does not hold up the others, and is tried again in the next round.</param>
 internal sealed class BackgroundRounds(ILogger logger, params Func<Task>[] steps)
 {
-    private readonly string?[] _failures = new string?[steps.Length];
+    /// <summary>A step that has nothing to do succeeds, so a failure is over only after many rounds without one.</summary>
+    private const int RoundsToRecover = 100;
+
+    private readonly (string? Kind, int RoundsSince)[] _failures = new (string?, int)[steps.Length];
     private TaskCompletionSource? _underWay;
 
     /// <summary>Runs a round, unless one is under way.</summary>
@@ -53,13 +56,16 @@ internal sealed class BackgroundRounds(ILogger logger, params Func<Task>[] steps
         try
         {
             await steps[step]().ConfigureAwait(false);
-            _failures[step] = null;
+            _failures[step] = _failures[step] is ({ } kind, < RoundsToRecover and int rounds) ? (kind, rounds + 1) : default;
         }
         catch (Exception e) when (e is StorageException or RecordFormatException or IOException or OutOfMemoryException)
         {
-            if (e.Message != _failures[step])
+            // Each attempt names another file.
+            string kind = string.Concat(e.Message.Where(static letter => !char.IsAsciiDigit(letter)));
+            bool isNew = kind != _failures[step].Kind;
+            _failures[step] = (kind, 0);
+            if (isNew)
             {
-                _failures[step] = e.Message;
                 logger.LogError(e, "Background work failed and will be retried.");
             }
         }

@@ -349,7 +349,15 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
 
     /// <summary>Why no client may write now: an error with its code, empty when they may. What peers wrote is taken in
     /// nevertheless.</summary>
-    public ReadOnlySpan<byte> WriteRefusal => _refusals.Find(onlyDeletes: false);
+    public ReadOnlySpan<byte> WriteRefusal => _refusals.Find(freesSpace: false);
+
+    /// <summary>The same for one command, which may be among those that run on a full disk.</summary>
+    /// <param name="command">A command that writes.</param>
+    public ReadOnlySpan<byte> FindWriteRefusal(CommandSpec command)
+    {
+        ArgumentNullException.ThrowIfNull(command);
+        return _refusals.Find(WriteRefusals.FreesSpace(command));
+    }
 
     /// <summary>Lets records of every kind be written: no other node has to know them.</summary>
     public void UseAllKinds() => _data.Kinds.Use([.. _data.Kinds.Known.Select(kind => kind.Tag)]);

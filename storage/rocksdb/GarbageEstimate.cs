@@ -16,10 +16,12 @@ internal sealed class GarbageEstimate(Database db)
 
     private long _rows;
     private int _unsampled;
-    private long _batchBytes;
 
     /// <summary>The garbage of the batches that were committed.</summary>
     public long Bytes { get; private set; }
+
+    /// <summary>The garbage of the current batch.</summary>
+    public long BatchBytes { get; private set; }
 
     /// <summary>The smallest key concerned, without the prefix of <see cref="RowKey"/>.</summary>
     public byte[]? First { get; private set; }
@@ -51,13 +53,13 @@ internal sealed class GarbageEstimate(Database db)
     /// <summary>Counts the bytes of a deleted range.</summary>
     public void Add(ReadOnlySpan<byte> first, ReadOnlySpan<byte> last, long bytes)
     {
-        _batchBytes += bytes;
+        BatchBytes += bytes;
         First = First is null || first.SequenceCompareTo(First) < 0 ? first.ToArray() : First;
         Last = last.SequenceCompareTo(Last) > 0 ? last.ToArray() : Last;
     }
 
     /// <summary>Ends what was counted for a batch. One that has failed is counted again when it is retried.</summary>
-    public void EndBatch(bool isCommitted) => (Bytes, _batchBytes) = (Bytes + (isCommitted ? _batchBytes : 0), 0);
+    public void EndBatch(bool isCommitted) => (Bytes, BatchBytes) = (Bytes + (isCommitted ? BatchBytes : 0), 0);
 
     /// <summary>Samples densely again, so that a few large rows are not missed after many small ones.</summary>
     public void RestartSampling() => (_rows, _unsampled) = (0, 0);

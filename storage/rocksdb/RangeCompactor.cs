@@ -3,7 +3,7 @@ using Marekvs.Storage.RocksDb.Native;
 namespace Marekvs.Storage.RocksDb;
 
 /// <summary>The two ways to free the space of a range: compacting it, and dropping the files that lie within it.</summary>
-internal sealed class RangeCompactor(Database db, int compactionThreads)
+internal sealed class RangeCompactor(Database db, CompactionControl control, int compactionThreads)
 {
     /// <summary>RocksDB uses threads beyond the first only while compaction lags.</summary>
     private const string ThreadsOption = "max_background_compactions";
@@ -13,26 +13,38 @@ internal sealed class RangeCompactor(Database db, int compactionThreads)
     private int _unlinkingPauses;
 
     /// <summary>Compacts a range, after unlinking the files that were dropped. For one background thread.</summary>
-    public void Compact(byte[] from, byte[] to)
+    /// <returns>False if it failed, which is usually for lack of disk space.</returns>
+    public bool TryCompact(byte[] from, byte[] to)
     {
+        long errors = db.BackgroundErrors;
+
         // A manual compaction takes precedence for as long as it runs. Without another thread, level 0 fills up and writes stall.
         db.SetDatabaseOption(ThreadsOption, compactionThreads + 1);
         FinishDrops();
         do
         {
+            control.FitToDisk();
             db.Compact(from, to);
         }
         while (FinishDrops());
         db.SetDatabaseOption(ThreadsOption, compactionThreads);
+
+        // The C API reports no status. After a failed flush it does nothing, until a flush succeeds.
+        if (db.BackgroundErrors != errors || (errors > db.Compactions.Failures && !TryFlush()))
+        {
+            return false;
+        }
+
+        control.NoteCompacted();
+        return true;
     }
 
-    /// <summary>Commits a batch that deletes ranges, and drops the files within them unread. <see cref="Compact"/> must follow.</summary>
+    /// <summary>Commits a batch that deletes ranges, and drops the files within them unread. <see cref="TryCompact"/> must follow.</summary>
     /// <param name="ranges">The ranges.</param>
-    /// <param name="hasAutoCompaction">Whether automatic compaction is on.</param>
     /// <param name="commit">Writes the batch to the write buffer.</param>
     /// <remarks>The batch may have new rows in those ranges. They are safe in level 0, whose files are never dropped, so no compaction
     /// may start meanwhile. It is flushed first, or a crash would leave a part of the old rows.</remarks>
-    public void DropFiles(List<DeletedRange> ranges, bool hasAutoCompaction, Action commit)
+    public void DropFiles(List<DeletedRange> ranges, Action commit)
     {
         lock (_dropping)
         {
@@ -40,7 +52,7 @@ internal sealed class RangeCompactor(Database db, int compactionThreads)
             db.StopCompacting();
             try
             {
-                bool isStopped = db.TrySetAutoCompaction(false);
+                bool isStopped = control.TrySuspend();
                 commit();
                 if (isStopped)
                 {
@@ -49,7 +61,7 @@ internal sealed class RangeCompactor(Database db, int compactionThreads)
             }
             finally
             {
-                db.TrySetAutoCompaction(hasAutoCompaction);
+                control.Resume();
                 db.ResumeCompacting();
             }
         }
@@ -58,6 +70,19 @@ internal sealed class RangeCompactor(Database db, int compactionThreads)
     /// <summary>RocksDB includes the end of the range. This is below the key, and above practically all others that are.</summary>
     private static byte[] Before(byte[] key) =>
         key[^1] == 0 ? key[..^1] : [.. key[..^1], (byte)(key[^1] - 1), .. Enumerable.Repeat(byte.MaxValue, 16)];
+
+    private bool TryFlush()
+    {
+        try
+        {
+            db.Flush();
+            return true;
+        }
+        catch (RocksDbException)
+        {
+            return false;
+        }
+    }
 
     private void TryDrop(List<DeletedRange> ranges)
     {

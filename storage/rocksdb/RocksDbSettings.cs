@@ -15,11 +15,12 @@ internal static class RocksDbSettings
     public const long CacheBytes = 64 * 1024 * 1024;
     public const long BufferBytes = 32 * 1024 * 1024;
 
-    /// <summary>The input of one compaction, and so the disk space that it needs.</summary>
+    /// <summary>The input of one compaction, and so the disk space that it needs. See <see cref="CompactionControl.FitToDisk"/>.</summary>
     public const long CompactionBytesMax = 512 * 1024 * 1024;
 
     private const string Auto = "auto";
 
+    private const long OpeningBufferBytesMax = 8 * 1024 * 1024;
     private const int BloomBitsPerKey = 10;
     private const long FileBytesMin = 8 * 1024 * 1024;
     private const long FileBytesMax = 64 * 1024 * 1024;
@@ -68,6 +69,10 @@ internal static class RocksDbSettings
     /// <summary>The value of a size setting, or null for <c>auto</c>.</summary>
     public static long? Size(ProviderSettings settings, string name) => settings.Text(name) == Auto ? null : settings.Bytes(name);
 
+    /// <summary>The write buffer until the first commit. After a flush has failed on a full disk, RocksDB resumes by itself only when as
+    /// much is free as the buffer took at opening.</summary>
+    public static long OpeningBufferBytes(ProviderSettings settings) => Math.Min(Size(settings, "writeBuffer") ?? BufferBytes, OpeningBufferBytesMax);
+
     /// <summary>The size of the files that compaction writes. It holds their index in memory twice, and if the rows compress well, that is
     /// much of the file.</summary>
     public static long FileBytes(long bufferBytes) => Math.Clamp(2 * bufferBytes, FileBytesMin, FileBytesMax);
@@ -85,7 +90,7 @@ internal static class RocksDbSettings
         "create_if_missing=true",
         $"block_based_table_factory={{{Table()}}}",
         Compression(ReadCompression(settings.Text("compression"))),
-        $"write_buffer_size={Size(settings, "writeBuffer") ?? BufferBytes}",
+        $"write_buffer_size={OpeningBufferBytes(settings)}",
         $"target_file_size_base={FileBytes(Size(settings, "writeBuffer") ?? BufferBytes)}",
         "target_file_size_is_upper_bound=true",
         $"max_write_buffer_number={WriteBuffersMax}",

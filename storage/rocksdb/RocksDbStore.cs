@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.Globalization;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Storage;
 using Marekvs.Storage.RocksDb.Native;
@@ -30,6 +29,7 @@ internal sealed class RocksDbStore : IStore
     private readonly Database _db;
     private readonly string _path;
     private readonly ILogger _logger;
+    private readonly CompactionControl _control;
     private readonly RangeCompactor _compactor;
     private readonly SpaceReclaimer _reclaimer;
     private readonly SortedFiles _files;
@@ -45,7 +45,6 @@ internal sealed class RocksDbStore : IStore
 
     // Files are merged from when the first checkpoint is in one; see RocksDbSettings.
     private bool _hasCheckpoint;
-    private bool _mergesFiles;
     private bool _isLoading;
     private readonly Lock _closing = new();
     private volatile bool _isDisposed;
@@ -56,20 +55,21 @@ internal sealed class RocksDbStore : IStore
         _logger = context.Logger;
         _givenCacheBytes = RocksDbSettings.Size(context.Settings, "blockCache");
         _givenBufferBytes = RocksDbSettings.Size(context.Settings, "writeBuffer");
-        _wantedBufferBytes = _bufferBytes = _givenBufferBytes ?? RocksDbSettings.BufferBytes;
-        BatchBytes = 2 * _bufferBytes;
+        _bufferBytes = RocksDbSettings.OpeningBufferBytes(context.Settings);
+        _wantedBufferBytes = _givenBufferBytes ?? RocksDbSettings.BufferBytes;
+        BatchBytes = 2 * _wantedBufferBytes;
         _openFilesMax = OpenFiles.ShareOfStore(_processFilesMax);
         try
         {
             _db = new Database(context.Path, RocksDbSettings.Build(context.Settings), _givenCacheBytes ?? RocksDbSettings.CacheBytes);
             try
             {
-                _errorsBefore = _db.BackgroundErrors;
                 _watermark = WatermarkOf(_db.Get(RowKey.Watermark));
                 _durable = _watermark;
                 _files = new SortedFiles(_db, _path);
-                _compactor = new RangeCompactor(_db, RocksDbSettings.CompactionThreads(context.Settings));
-                _reclaimer = new SpaceReclaimer(_db, _path, _compactor);
+                _control = new CompactionControl(_db, _path);
+                _compactor = new RangeCompactor(_db, _control, RocksDbSettings.CompactionThreads(context.Settings));
+                _reclaimer = new SpaceReclaimer(_db, _control, _compactor);
             }
             catch
             {
@@ -113,13 +113,7 @@ internal sealed class RocksDbStore : IStore
         {
             lock (_closing)
             {
-                return !_isDisposed && long.TryParse(
-                    _db.GetProperty("rocksdb.total-sst-files-size"),
-                    NumberStyles.None,
-                    CultureInfo.InvariantCulture,
-                    out long bytes)
-                    ? bytes
-                    : 0;
+                return _isDisposed ? 0 : _db.FileBytes;
             }
         }
     }
@@ -129,6 +123,9 @@ internal sealed class RocksDbStore : IStore
     public bool IsReclaiming => _reclaimer.IsBusy;
 
     public bool CanLoad => true;
+
+    /// <summary>The failures that stop writes. A compaction that runs out of space does not.</summary>
+    private long StoppingErrors => _db.BackgroundErrors - _db.Compactions.Failures;
 
     public byte[]? Get(ReadOnlySpan<byte> key)
     {
@@ -167,16 +164,17 @@ internal sealed class RocksDbStore : IStore
         ArgumentNullException.ThrowIfNull(batch);
         ObjectDisposedException.ThrowIf(_isDisposed, this);
 
-        if (!_mergesFiles && _hasCheckpoint && !_isLoading)
+        if (!_control.IsWanted && _hasCheckpoint && !_isLoading)
         {
             Flush();
         }
 
         ResizeBuffers();
+        _control.FitToDisk();
         List<DeletedRange> largeRanges = _reclaimer.Inspect(batch);
         if (largeRanges.Sum(static range => range.Bytes) >= DroppedBuffersMin * _bufferBytes)
         {
-            _compactor.DropFiles(largeRanges, _mergesFiles, () => WriteToBuffer(batch));
+            _compactor.DropFiles(largeRanges, () => WriteToBuffer(batch));
         }
         else if (!batch.IsSorted || batch.ByteCount < _bufferBytes / 2 || !TryWriteFile(batch))
         {
@@ -196,7 +194,7 @@ internal sealed class RocksDbStore : IStore
         Flush();
         try
         {
-            LetFilesMerge(_files.NewFiles >= (_mergesFiles ? RocksDbSettings.NewFilesMerged : LoadedFilesMax));
+            _control.IsWanted = _files.NewFiles >= (_control.IsWanted ? RocksDbSettings.NewFilesMerged : LoadedFilesMax);
             _files.Load(batch);
         }
         catch (RocksDbException e)
@@ -217,8 +215,8 @@ internal sealed class RocksDbStore : IStore
         try
         {
             _db.Flush();
-            _errorsBefore = _db.BackgroundErrors;
-            LetFilesMerge(_mergesFiles || !_isLoading);
+            _errorsBefore = Math.Max(_errorsBefore, StoppingErrors);
+            _control.IsWanted |= !_isLoading;
         }
         catch (RocksDbException e)
         {
@@ -226,31 +224,13 @@ internal sealed class RocksDbStore : IStore
         }
     }
 
-    public void Reclaim()
-    {
-        _reclaimer.AddAll();
-        if (_db.BackgroundErrors != 0)
-        {
-            // Once it has run out of room it merges only files that fit twice, however little would be left of them.
-            throw new StorageException($"rocksdb in {_path} has no disk space for compaction") { HoldsUnwritten = true };
-        }
-    }
+    public void Reclaim() => Reclaim(_reclaimer.AddAll);
 
-    public void ReclaimDeleted() => ReclaimDeleted(isDiskFull: false);
-
-    public void ReclaimDeleted(bool isDiskFull)
+    public void ReclaimDeleted()
     {
-        ObjectDisposedException.ThrowIf(_isDisposed, this);
-        try
+        if (!_isLoading)
         {
-            if (!_isLoading && !_reclaimer.TryAddWorthwhile(isDiskFull))
-            {
-                throw new StorageException($"rocksdb in {_path} ran out of disk space, and is reopened to compact deleted data") { MustReopen = true };
-            }
-        }
-        catch (RocksDbException e)
-        {
-            throw RocksDbFailure.At("cannot be compacted", _path, e);
+            Reclaim(_reclaimer.AddWorthwhile);
         }
     }
 
@@ -300,6 +280,7 @@ internal sealed class RocksDbStore : IStore
         finally
         {
             _reclaimer.Dispose();
+            _control.Dispose();
             lock (_closing)
             {
                 _isDisposed = true;
@@ -308,12 +289,17 @@ internal sealed class RocksDbStore : IStore
         }
     }
 
-    private void LetFilesMerge(bool merges)
+    private void Reclaim(Action addCompactions)
     {
-        if (merges != _mergesFiles)
+        ObjectDisposedException.ThrowIf(_isDisposed, this);
+        try
         {
-            _db.TrySetAutoCompaction(merges);
-            _mergesFiles = merges;
+            _control.FitToDisk();
+            addCompactions();
+        }
+        catch (RocksDbException e)
+        {
+            throw RocksDbFailure.At("cannot be compacted", _path, e);
         }
     }
 
@@ -343,21 +329,13 @@ internal sealed class RocksDbStore : IStore
         }
 
         _bufferBytes = bytes;
-        try
-        {
-            _db.SetOption("write_buffer_size", bytes.ToString(CultureInfo.InvariantCulture));
-            _db.SetOption("target_file_size_base", RocksDbSettings.FileBytes(bytes).ToString(CultureInfo.InvariantCulture));
-            _db.SetOption("max_bytes_for_level_base", (bytes * RocksDbSettings.NewFilesMerged).ToString(CultureInfo.InvariantCulture));
-        }
-        catch (RocksDbException e)
-        {
-            _logger.LogWarning(e, "The write buffers of {Path} cannot be resized", _path);
-        }
+        _db.TrySetOptions(("write_buffer_size", bytes), ("target_file_size_base", RocksDbSettings.FileBytes(bytes)));
+        _control.BaseLevelBytes = bytes * RocksDbSettings.NewFilesMerged;
     }
 
     private bool TryWriteFile(WriteBatch batch)
     {
-        if (_files.AreTooMany)
+        if (_files.AreTooMany || _control.IsDiskTight)
         {
             if (batch.ByteCount < _bufferBytes)
             {
@@ -427,14 +405,8 @@ internal sealed class RocksDbStore : IStore
             _db.Write(native);
             return true;
         }
-        catch (RocksDbException e) when (RocksDbFailure.IsWait(e) && _db.BackgroundErrors == _errorsBefore)
+        catch (RocksDbException e) when (RocksDbFailure.IsWait(e) && StoppingErrors <= _errorsBefore)
         {
-            return false;
-        }
-        catch (RocksDbException e) when (RocksDbFailure.IsWait(e) && _mergesFiles)
-        {
-            // The compaction that it waits for has no room, and only deletes can make some. The next flush switches it on again.
-            LetFilesMerge(false);
             return false;
         }
         catch (RocksDbException e)

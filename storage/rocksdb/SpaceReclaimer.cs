@@ -22,14 +22,12 @@ internal sealed class SpaceReclaimer : IDisposable
     /// <summary>A range is compacted when one in this many of its bytes is garbage, which bounds the write amplification.</summary>
     private const int GarbageShare = 8;
     private const long GarbageBytesMin = 1024 * 1024;
-
-    /// <summary>The disk space for one manual and one automatic compaction.</summary>
-    private const long CompactionRoomBytes = 2 * RocksDbSettings.CompactionBytesMax;
+    private const long NoFailure = -1;
 
     private static readonly (byte[] From, byte[] To) Everything = (RowKey.Watermark.ToArray(), RowKey.End);
 
     private readonly Database _db;
-    private readonly string _path;
+    private readonly CompactionControl _control;
     private readonly RangeCompactor _compactor;
     private readonly GarbageEstimate?[] _tables = new GarbageEstimate?[byte.MaxValue + 1];
     private readonly BlockingCollection<(byte[] From, byte[] To)> _ranges = [];
@@ -37,9 +35,14 @@ internal sealed class SpaceReclaimer : IDisposable
     private int _unfinished;
     private bool _hasOldFiles;
 
-    public SpaceReclaimer(Database db, string path, RangeCompactor compactor)
+    // The garbage of all commits so far, and what it was at the start of the last failed compaction.
+    private long _garbageBytes;
+    private long _garbageAtFailure = NoFailure;
+    private long _callsSinceFailure;
+
+    public SpaceReclaimer(Database db, CompactionControl control, RangeCompactor compactor)
     {
-        (_db, _path, _compactor) = (db, path, compactor);
+        (_db, _control, _compactor) = (db, control, compactor);
         _hasOldFiles = StoredBytes >= LargeRangeBytes;
         _thread = new Thread(() => OutOfMemoryGuard.Run(Run)) { IsBackground = true, Name = "rocksdb-reclaimer" };
         _thread.Start();
@@ -48,12 +51,9 @@ internal sealed class SpaceReclaimer : IDisposable
     /// <summary>Whether a range waits or is being compacted.</summary>
     public bool IsBusy => Volatile.Read(ref _unfinished) > 0;
 
-    private long FreeBytes => new DriveInfo(_path).AvailableFreeSpace;
-
     private long StoredBytes => _db.SizeOf(Everything.From, Everything.To);
 
-    /// <summary>Once RocksDB has run out of room, it compacts only files that fit twice, however little would be left of them.</summary>
-    private bool RefusesToCompact => _db.BackgroundErrors != 0 && FreeBytes < 2 * Math.Min(StoredBytes, CompactionRoomBytes);
+    private bool HasFailed => Volatile.Read(ref _garbageAtFailure) != NoFailure;
 
     /// <summary>Estimates the garbage that a batch is about to leave.</summary>
     /// <returns>The ranges for <see cref="NoteCommitted"/> once it is written.</returns>
@@ -86,35 +86,29 @@ internal sealed class SpaceReclaimer : IDisposable
     /// <summary>The batch that was inspected last is in the store.</summary>
     public void NoteCommitted(List<DeletedRange> largeRanges)
     {
+        Interlocked.Add(ref _garbageBytes, largeRanges.Sum(static range => range.Bytes) + _tables.Sum(static table => table?.BatchBytes ?? 0));
         largeRanges.ForEach(AddDeleted);
         Array.ForEach(_tables, static table => table?.EndBatch(isCommitted: true));
     }
 
-    /// <summary>Queues the ranges that hold much garbage.</summary>
-    /// <param name="isDiskFull">Whether to try even if the result may not fit, provided that much is to be gained.</param>
-    /// <returns>False if much is to be gained, but the database has to be reopened first.</returns>
-    public bool TryAddWorthwhile(bool isDiskFull)
+    /// <summary>Queues the ranges that hold much garbage, or compacts everything if a compaction has failed.</summary>
+    public void AddWorthwhile()
     {
         if (IsBusy)
         {
-            return true;
+            return;
         }
 
-        long newBytes = _tables.Sum(static table => table?.Bytes ?? 0);
-        long muchBytes = Math.Max(GarbageBytesMin, StoredBytes / GarbageShare);
         Array.ForEach(_tables, static table => table?.RestartSampling());
-        if (RefusesToCompact)
+        _callsSinceFailure = HasFailed || _control.IsOutOfSpace ? _callsSinceFailure + 1 : 0;
+        if (_callsSinceFailure > 0)
         {
-            // The estimate from the files does not count, because it would be the same after reopening.
-            return newBytes < muchBytes;
+            // Something else may have held the space for a moment, so it is repeated in any case, ever less often.
+            AddAllUnlessFutile(newGarbageBytesMin: long.IsPow2(_callsSinceFailure) ? 0 : GarbageBytesMin);
+            return;
         }
 
         long oldBytes = _hasOldFiles ? EstimateFromFiles() : 0;
-        if (!HasDiskRoom(oldBytes + newBytes) && !(isDiskFull && oldBytes + newBytes >= muchBytes))
-        {
-            return true;
-        }
-
         _hasOldFiles = false;
         AddIfWorthwhile(Everything, oldBytes);
         foreach (ref GarbageEstimate? table in _tables.AsSpan())
@@ -124,13 +118,11 @@ internal sealed class SpaceReclaimer : IDisposable
                 table = null;
             }
         }
-
-        return true;
     }
 
     /// <summary>Compacts everything, once what waits is done: single deleted rows take their space until
-    /// then.</summary>
-    public void AddAll() => Add(Everything);
+    /// then. After a failure it takes much new garbage, as this may be called for every checkpoint.</summary>
+    public void AddAll() => AddAllUnlessFutile(newGarbageBytesMin: StoredBytes / GarbageShare);
 
     /// <summary>Ends the compaction under way, if there is one.</summary>
     public void Dispose()
@@ -147,18 +139,26 @@ internal sealed class SpaceReclaimer : IDisposable
         _ranges.Add(range);
     }
 
-    /// <summary>Queues the compaction of a large deleted range. If that cannot run, what is left of the range counts as garbage.</summary>
+    /// <summary>After a manual compaction has run out of space, another needs more space or less to write.</summary>
+    private void AddAllUnlessFutile(long newGarbageBytesMin)
+    {
+        if (!HasFailed || !_control.IsOutOfSpace || _garbageBytes - Volatile.Read(ref _garbageAtFailure) >= newGarbageBytesMin)
+        {
+            Array.Clear(_tables);
+            Add(Everything);
+        }
+    }
+
+    /// <summary>Queues the compaction of a large deleted range. If too many wait, what is left of the range counts as garbage.</summary>
     private void AddDeleted(DeletedRange range)
     {
-        bool isQueued = Volatile.Read(ref _unfinished) < RangesWaitingMax;
-        if (!isQueued || RefusesToCompact)
-        {
-            TableOf(RowKey.KeyOf(range.From)).Add(RowKey.KeyOf(range.From), RowKey.KeyOf(range.To), _db.SizeOf(range.From, range.To));
-        }
-
-        if (isQueued)
+        if (Volatile.Read(ref _unfinished) < RangesWaitingMax)
         {
             Add((range.From, range.To));
+        }
+        else
+        {
+            TableOf(RowKey.KeyOf(range.From)).Add(RowKey.KeyOf(range.From), RowKey.KeyOf(range.To), _db.SizeOf(range.From, range.To));
         }
     }
 
@@ -189,9 +189,6 @@ internal sealed class SpaceReclaimer : IDisposable
         return true;
     }
 
-    /// <summary>A compaction that fills the disk stops writes.</summary>
-    private bool HasDiskRoom(long garbageBytes) => FreeBytes >= Math.Min(StoredBytes - garbageBytes, CompactionRoomBytes);
-
     /// <summary>Estimates do not survive a restart. Then each delete in the files counts as a row of twice the average size, since it
     /// is a row itself, and each deleted range as <see cref="GarbageBytesMin"/>.</summary>
     private long EstimateFromFiles()
@@ -208,7 +205,15 @@ internal sealed class SpaceReclaimer : IDisposable
         {
             try
             {
-                _compactor.Compact(from, to);
+                long garbage = Volatile.Read(ref _garbageBytes);
+                if (!_compactor.TryCompact(from, to))
+                {
+                    Volatile.Write(ref _garbageAtFailure, garbage);
+                }
+                else if ((from, to) == Everything)
+                {
+                    Volatile.Write(ref _garbageAtFailure, NoFailure);
+                }
             }
             finally
             {

@@ -6,12 +6,13 @@ namespace Marekvs.Storage.Engine.Tests;
 public sealed class DiskRoomTests
 {
     private const long Segment = 8 * 1024 * 1024;
+    private const long Gigabyte = 1024 * 1024 * 1024;
     private const long Spare = 8 * Segment;
 
     private readonly DiskRoom _room;
     private long? _free = 100 * Segment;
     private long _unstored;
-    private long _stored = 100 * Segment;
+    private long _stored;
 
     public DiskRoomTests()
     {
@@ -33,36 +34,36 @@ public sealed class DiskRoomTests
     public void LittleRoom_MakesSegmentsSmall()
     {
         _room.NoteDelete();
-        _free = Spare + (2 * Segment) + DiskRoom.BytesKept - 1;
+        _free = (2 * Segment) + DiskRoom.BytesKept - 1;
 
         Assert.AreEqual(Segment / 8, _room.Grant(1));
         Assert.IsFalse(_room.IsReclaimDue);
     }
 
     [TestMethod]
-    public void AfterADelete_TheLastRoomIsTheStores_UntilItHasReclaimed()
+    [DataRow(8 * Gigabyte, Gigabyte)]
+    [DataRow(1000 * Gigabyte, 2 * Gigabyte)]
+    public void Headroom_IsAnEighthOfTheStore_UpToALimit(long stored, long headroom)
+    {
+        (_stored, _free) = (stored, headroom + Segment + (Segment / 8) + DiskRoom.BytesKept);
+        Assert.AreEqual(Segment / 8, _room.Grant(1));
+
+        _free--;
+        Assert.AreEqual(0, _room.Grant(1));
+    }
+
+    [TestMethod]
+    public void AfterADelete_AReclaimIsDue_OnceRoomWasMissed()
     {
         _room.NoteDelete();
-        _free = 4 * Segment;
+        _free = Segment;
         Assert.IsFalse(_room.IsReclaimDue, "no room was missed");
 
         Assert.AreEqual(0, _room.Grant(1));
         Assert.IsTrue(_room.IsReclaimDue);
 
         _room.NoteReclaimed(_room.Deletes);
-        Assert.AreEqual(Segment, _room.Grant(1));
         Assert.IsFalse(_room.IsReclaimDue);
-    }
-
-    [TestMethod]
-    public void AfterADelete_ASmallStore_GetsNoMoreRoomThanItsFilesTake()
-    {
-        _room.NoteDelete();
-        (_free, _stored) = ((3 * Segment) + DiskRoom.BytesKept, Segment);
-        Assert.AreEqual(Segment, _room.Grant(1));
-
-        _stored = 2 * Segment;
-        Assert.AreEqual(0, _room.Grant(1));
     }
 
     [TestMethod]
@@ -71,29 +72,16 @@ public sealed class DiskRoomTests
         long before = _room.Deletes;
         _room.NoteDelete();
         _room.NoteReclaimed(before);
-        _free = 4 * Segment;
+        _free = 0;
 
         Assert.AreEqual(0, _room.Grant(1));
-    }
-
-    [TestMethod]
-    public void DeletesWithoutEnd_LetASegmentPassAfterEachReclaim()
-    {
-        _room.NoteDelete();
-        long before = _room.Deletes;
-        _room.NoteDelete();
-        _room.NoteReclaimed(before);
-        _free = 4 * Segment;
-
-        Assert.AreEqual(Segment, _room.Grant(1));
-        _room.NoteGrown();
-        Assert.AreEqual(0, _room.Grant(1));
+        Assert.IsTrue(_room.IsReclaimDue);
     }
 
     [TestMethod]
     public void OpenedOnAFullDisk_ReclaimsFirst_AndIsNotOpenedAgain()
     {
-        _free = 4 * Segment;
+        _free = Segment;
         _room.Begin(Spare, () => _stored);
 
         Assert.AreEqual(0, _room.Grant(1));
@@ -105,7 +93,7 @@ public sealed class DiskRoomTests
     [DataRow(0L, false)]
     [DataRow(Segment, true)]
     [DataRow(Spare, true)]
-    [DataRow(Spare + (2 * Segment) + DiskRoom.BytesKept, false)]
+    [DataRow(Spare + DiskRoom.BytesKept, false)]
     [DataRow(null, false)]
     public void AfterADelete_ToOpenTheStoreAgainHelps_WithLittleRoomOnly(long? free, bool helps)
     {

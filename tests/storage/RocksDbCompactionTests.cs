@@ -22,8 +22,8 @@ public sealed class RocksDbCompactionTests : StorageContract<RocksDbProvider>
         var settings = new ProviderSettings(Provider.Settings, new Dictionary<string, string>());
         Fill(settings);
         using var db = new Database(Folder.Path, RocksDbSettings.Build(settings) + SlowDisk, cacheBytes: RowBytes);
-        Assert.IsTrue(db.TrySetAutoCompaction(true));
-        using var reclaimer = new SpaceReclaimer(db, Folder.Path, new RangeCompactor(db, compactionThreads: 1));
+        using var control = new CompactionControl(db, Folder.Path) { IsWanted = true };
+        using var reclaimer = new SpaceReclaimer(db, control, new RangeCompactor(db, control, compactionThreads: 1));
         OverwriteBothEnds(db);
         reclaimer.AddAll();
         await Eventually.HoldsAsync("the last level is being rewritten", () => IsRewritingLastLevel(db));
@@ -85,14 +85,15 @@ public sealed class RocksDbCompactionTests : StorageContract<RocksDbProvider>
         var settings = new ProviderSettings(Provider.Settings, new Dictionary<string, string>());
         Fill(settings);
         using var db = new Database(Folder.Path, RocksDbSettings.Build(settings) + SlowDisk, cacheBytes: RowBytes);
-        var compactor = new RangeCompactor(db, compactionThreads: 1);
-        using var reclaimer = new SpaceReclaimer(db, Folder.Path, compactor);
+        using var control = new CompactionControl(db, Folder.Path);
+        var compactor = new RangeCompactor(db, control, compactionThreads: 1);
+        using var reclaimer = new SpaceReclaimer(db, control, compactor);
         OverwriteBothEnds(db);
         reclaimer.AddAll();
         await Eventually.HoldsAsync("the last level is being rewritten", () => IsRewritingLastLevel(db));
 
         var range = new DeletedRange(RowKey.ToArray([0]), RowKey.ToArray([RowCount - 1]), Bytes: 0);
-        compactor.DropFiles([range], hasAutoCompaction: false, () =>
+        compactor.DropFiles([range], () =>
         {
             using var batch = new NativeBatch(0);
             batch.DeleteRange(range.From, range.To);

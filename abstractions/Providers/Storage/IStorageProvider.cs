@@ -104,12 +104,6 @@ public interface IStore : IDisposable
     {
     }
 
-    /// <summary>The same, as the node calls it, for a store that acts differently on a full disk.</summary>
-    /// <param name="isDiskFull">Whether writes are about to be refused, so that an attempt is worth making even if it may not fit.</param>
-    /// <exception cref="StorageException">The store failed, or can only do that after it is reopened (<see cref="StorageException.MustReopen"/>).
-    /// </exception>
-    void ReclaimDeleted(bool isDiskFull) => ReclaimDeleted();
-
     /// <summary>Offers the store its share of the memory budget. Called from any thread, one at a time.</summary>
     /// <param name="offer">The share.</param>
     /// <returns>What the store will use outside the managed heap; its own settings may override the offer.</returns>

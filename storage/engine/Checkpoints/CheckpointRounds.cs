@@ -189,15 +189,7 @@ internal sealed class CheckpointRounds(
         }
 
         _reclaimedAt = time.GetTimestamp();
-        try
-        {
-            Between(() => store.ReclaimDeleted(isDiskFull: journal.IsTight));
-        }
-        catch (StorageException e) when (e.MustReopen)
-        {
-            _storeFailed.TrySetResult();
-            throw;
-        }
+        Between(store.ReclaimDeleted);
     }
 
     /// <summary>Runs one, after the one that is under way.</summary>

@@ -34,11 +34,11 @@ internal sealed class CallCommit(
     /// <param name="writes">Whether its command may write.</param>
     /// <param name="ticket">Learns where the entry ends.</param>
     /// <param name="first">The first of its shards.</param>
-    /// <param name="onlyDeletes">See <see cref="CommandSpec.OnlyDeletes"/>.</param>
+    /// <param name="freesSpace">See <see cref="WriteRefusals.FreesSpace"/>.</param>
     /// <returns>Why the journal cannot take it, as an error; empty when it has. If the call needs another thread
     /// afterwards (<see cref="ColdNeeds.IsOfThread"/>), it is to run again there.</returns>
     public ReadOnlySpan<byte> Append(
-        EngineCall call, bool writes, CallTicket ticket, Shard first, bool onlyDeletes = false)
+        EngineCall call, bool writes, CallTicket ticket, Shard first, bool freesSpace = false)
     {
         CallEffects effects = call.Effects;
         if (effects.Records == 0)
@@ -60,7 +60,7 @@ internal sealed class CallCommit(
         Invariant.That(writes, "only a command whose row says so writes");
         long end = journal.TryAppend(
             effects.Body.Written, effects.Records, call.Dot.Stamp, context.ClosedStamp(first), context.Origin,
-            onlyDeletes, mayWait: !ticket.MustNotBlock);
+            freesSpace, mayWait: !ticket.MustNotBlock);
         if (end < 0)
         {
             call.Needs.IsOfThread = end == JournalLog.WouldWait;

@@ -284,7 +284,7 @@ internal sealed class CallRunner(
 
             // Nothing may fail once the entry is in the journal, so the reply is written first.
             writer.Write(reply);
-            if (commit.Append(call, work.Writes, ticket, first, work.OnlyDeletes) is { IsEmpty: false } refusal)
+            if (commit.Append(call, work.Writes, ticket, first, work.FreesSpace) is { IsEmpty: false } refusal)
             {
                 call.TakeBack();
                 writer.RollBackTo(mark);

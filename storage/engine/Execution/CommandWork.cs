@@ -18,12 +18,14 @@ internal readonly ref struct CommandWork(CommandSpec command, CommandArgs args) 
 
     public bool OnlyDeletes => command.OnlyDeletes;
 
+    public bool FreesSpace => WriteRefusals.FreesSpace(command);
+
     public bool CanRunAgain => command.CanRunAgain;
 
     public GlanceUse GlanceUse => SessionGlances.UseBy(command, _args);
 
     public ReadOnlySpan<byte> FindRefusal(WriteRefusals refusals, CallTicket ticket) =>
-        command.Has(CommandFlags.Write) ? refusals.Find(command.OnlyDeletes, ticket) : [];
+        command.Has(CommandFlags.Write) ? refusals.Find(FreesSpace, ticket) : [];
 
     public ulong FindShards(ShardLocks locks, List<int> indexes, ref KeysAhead ahead) =>
         locks.Of(command, _args, indexes, ref ahead);

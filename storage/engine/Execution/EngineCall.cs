@@ -359,7 +359,7 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
         }
 
         if (command.Has(CommandFlags.Write) &&
-            _refusals.Find(command.OnlyDeletes, _ticket) is { IsEmpty: false } refusal)
+            _refusals.Find(WriteRefusals.FreesSpace(command), _ticket) is { IsEmpty: false } refusal)
         {
             reply = Reply.Error(refusal);
             return true;

@@ -22,6 +22,9 @@ internal interface ICallWork
     /// <summary>See <see cref="CommandSpec.OnlyDeletes"/>.</summary>
     bool OnlyDeletes { get; }
 
+    /// <summary>See <see cref="WriteRefusals.FreesSpace"/>.</summary>
+    bool FreesSpace { get; }
+
     /// <summary>Whether it can be repeated after failing at any point. See <see cref="CommandSpec.CanRunAgain"/>.</summary>
     bool CanRunAgain { get; }
 

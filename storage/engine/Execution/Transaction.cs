@@ -2,6 +2,7 @@ using Marekvs.Abstractions;
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Records;
 using Marekvs.Abstractions.Resp;
+using Marekvs.Storage.Engine.Execution;
 
 namespace Marekvs.Storage.Engine;
 
@@ -47,10 +48,14 @@ public sealed class Transaction
     /// <summary>Whether each command either has its final reply or can be repeated.</summary>
     internal bool CanRunAgain => _steps.TrueForAll(static step => step.Reply is not null || step.Command.CanRunAgain);
 
-    /// <summary>Whether all that its commands write is to delete whole keys, so that they run on a full disk.</summary>
+    /// <summary>Whether all that its commands write is to delete whole keys.</summary>
     public bool OnlyDeletes => Writes &&
         _steps.TrueForAll(step => step.Command.OnlyDeletes ||
             !step.Command.Has(CommandFlags.Write | CommandFlags.RunsCommands));
+
+    /// <summary>Whether all its writes <see cref="WriteRefusals.FreesSpace">free space</see>.</summary>
+    internal bool FreesSpace => Writes && _steps.TrueForAll(
+        static step => WriteRefusals.FreesSpace(step.Command) || !step.Command.Has(CommandFlags.Write | CommandFlags.RunsCommands));
 
     /// <summary>Whether a watched key had changed, so that nothing was run.</summary>
     public bool IsAborted { get; set; }

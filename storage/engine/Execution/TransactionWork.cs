@@ -23,10 +23,12 @@ internal readonly struct TransactionWork(Transaction transaction, TimeProvider t
 
     public bool OnlyDeletes => transaction.OnlyDeletes;
 
+    public bool FreesSpace => transaction.FreesSpace;
+
     public bool CanRunAgain => transaction.CanRunAgain;
 
     public ReadOnlySpan<byte> FindRefusal(WriteRefusals refusals, CallTicket ticket) =>
-        transaction.Writes ? refusals.Find(transaction.OnlyDeletes, ticket) : [];
+        transaction.Writes ? refusals.Find(FreesSpace, ticket) : [];
 
     public ulong FindShards(ShardLocks locks, List<int> indexes, ref KeysAhead ahead)
     {

@@ -1,4 +1,5 @@
 using System.Text;
+using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Resp;
 using Marekvs.Storage.Engine.Journal;
 using Marekvs.Storage.Engine.Resident;
@@ -18,14 +19,18 @@ internal sealed class WriteRefusals(JournalLog journal, StoreLoads loads)
         set => _isReadOnly = value;
     }
 
+    /// <summary>Whether a command only deletes keys or removes elements, and so may run on a full disk.</summary>
+    public static bool FreesSpace(CommandSpec command) => command.OnlyDeletes ||
+        ((command.Flags & (CommandFlags.Write | CommandFlags.DenyOom)) == CommandFlags.Write &&
+            (command.Keys.FirstUse & command.Keys.RestUse & KeyUse.Delete) != 0);
+
     /// <summary>An error with its code; empty when they may.</summary>
-    /// <param name="onlyDeletes">Whether all that is written is to delete whole keys: that may take the last
-    /// room.</param>
+    /// <param name="freesSpace">See <see cref="FreesSpace"/>.</param>
     /// <param name="ticket">Who asks; null for any client.</param>
-    public ReadOnlySpan<byte> Find(bool onlyDeletes, CallTicket? ticket = null) =>
+    public ReadOnlySpan<byte> Find(bool freesSpace, CallTicket? ticket = null) =>
         _isReadOnly && ticket is null or { IsOfMaster: false, Reservation: null } ? RespErrors.ReadOnly
         : loads.IsUnderWay ? RespErrors.Loading
-        : journal.IsWritable || (onlyDeletes && !journal.HasFailed) ? Volatile.Read(ref _reason)
+        : journal.IsWritable || (freesSpace && !journal.HasFailed) ? Volatile.Read(ref _reason)
         : journal.Refusal;
 
     /// <summary>Refuses writes of clients from now on, or no longer.</summary>

@@ -2,7 +2,7 @@ namespace Marekvs.Storage.Engine.Journal;
 
 /// <summary>
 /// Shares out the last room of the disk: what makes room comes first. The journal grows only while the store could still
-/// write all that it holds. Once keys are deleted it leaves more, until the store has tried to give their space back.
+/// write all that it holds, and has headroom for deletes and compaction.
 /// </summary>
 /// <param name="freeBytes">What the disk has left; null where the file system does not tell, and is asked by making a file.</param>
 /// <param name="unstoredBytes">What the files of the store lack once the segments that there are have been filled.</param>
@@ -18,27 +18,28 @@ internal sealed class DiskRoom(Func<long?> freeBytes, Func<long> unstoredBytes, 
     /// <summary>So many small segments take the room of a usual one.</summary>
     private const int SmallPerUsual = 8;
 
+    /// <summary>The headroom is one in so many bytes of the store. Deletes take space until compaction has rewritten the files they concern.</summary>
+    private const int HeadroomShare = 8;
+    private const long HeadroomBytesMax = 2L * 1024 * 1024 * 1024;
+
     private volatile Func<long> _storedBytes = () => 0;
     private long _spareBytes;
     private long _deletes;
     private long _reclaimed;
     private volatile bool _isMissed;
 
-    // A segment follows each reclaim, or deletes that never end would keep all other writes out.
-    private volatile bool _isJournalsTurn;
-
     /// <summary>Bytes of a segment where there is no room for a usual one.</summary>
     public long SmallBytes => segmentBytes / SmallPerUsual;
 
-    /// <summary>Calls that have deleted keys since the journal was opened.</summary>
+    /// <summary>Calls that have deleted keys or elements since the journal was opened.</summary>
     public long Deletes => Volatile.Read(ref _deletes);
 
     /// <summary>Whether room was missed, and the store may have some to give.</summary>
     public bool IsReclaimDue => _isMissed && (IsReclaimOwed || HasLessToStore);
 
-    /// <summary>Whether keys were deleted, and the disk has some room but too little to go on: opened again, the store
-    /// need not write, nor keep when it merges files, what is deleted by now.</summary>
-    public bool HasLessToStore => Deletes > 0 && freeBytes() >= BytesToOpen && !Has(segmentBytes, _spareBytes);
+    /// <summary>Whether keys were deleted, and the disk has some room but perhaps too little for the store's buffers: opened again,
+    /// the store need not write what is deleted by now.</summary>
+    public bool HasLessToStore => Deletes > 0 && freeBytes() is { } free && free >= BytesToOpen && free < unstoredBytes() + BytesKept + _spareBytes;
 
     private bool IsReclaimOwed => Deletes != Volatile.Read(ref _reclaimed);
 
@@ -70,11 +71,10 @@ internal sealed class DiskRoom(Func<long?> freeBytes, Func<long> unstoredBytes, 
     /// <returns>0 when there may be none.</returns>
     public long Grant(long bytesLeast)
     {
-        // To merge its files the store writes no more than they hold.
-        long spare = IsReclaimOwed && !_isJournalsTurn ? Math.Min(Volatile.Read(ref _spareBytes), _storedBytes()) : 0;
+        long headroom = Math.Min(_storedBytes() / HeadroomShare, HeadroomBytesMax);
         foreach (long bytes in (ReadOnlySpan<long>)[Math.Max(segmentBytes, bytesLeast), Math.Max(SmallBytes, bytesLeast)])
         {
-            if (Has(bytes, spare))
+            if (Has(bytes, headroom))
             {
                 return bytes;
             }
@@ -84,9 +84,6 @@ internal sealed class DiskRoom(Func<long?> freeBytes, Func<long> unstoredBytes, 
         return 0;
     }
 
-    /// <summary>The journal has gone on in another segment.</summary>
-    public void NoteGrown() => _isJournalsTurn = false;
-
     /// <summary>A call has deleted keys; one tells at a time.</summary>
     public void NoteDelete() => Volatile.Write(ref _deletes, _deletes + 1);
 
@@ -94,7 +91,7 @@ internal sealed class DiskRoom(Func<long?> freeBytes, Func<long> unstoredBytes, 
     /// <param name="deletes"><see cref="Deletes"/> that it had when it began.</param>
     public void NoteReclaimed(long deletes)
     {
-        _isJournalsTurn |= Interlocked.Exchange(ref _reclaimed, deletes) != deletes;
+        Volatile.Write(ref _reclaimed, deletes);
         _isMissed = false;
     }
 

@@ -600,7 +600,6 @@ internal sealed class JournalLog : IDisposable
         }
 
         _segments = [.. _segments, next];
-        Room.NoteGrown();
         Volatile.Write(ref _hasNewNames, 1);
         _current = next;
         Volatile.Write(ref _end, next.First + JournalSegment.HeaderBytes);

@@ -20,10 +20,10 @@ internal sealed class SliceRunner
 {
     private readonly SliceServices _services;
     private readonly CommandSpec _read;
-    private readonly CommandSpec _write;
     private readonly NodeSession _session = new();
     private readonly RespWriter _reply = new(capacity: 256);
     private (byte[] Key, SliceWork Work) _slice;
+    private CommandSpec _write;
     private EngineCall? _running;
 
     public SliceRunner(SliceServices services, CallTicket ticket)
@@ -36,6 +36,9 @@ internal sealed class SliceRunner
     }
 
     public CallTicket Ticket { get; }
+
+    /// <summary>Lets the writes run on a full disk: see <see cref="WriteRefusals.FreesSpace"/>.</summary>
+    public void NoteFreesSpace() => _write = new CommandSpec("SLICE", 2, CommandFlags.Write, KeySpec.One.Used(KeyUse.RW | KeyUse.Delete), Handle);
 
     /// <returns>False if the ticket is parked.</returns>
     /// <exception cref="SliceRefusedException">Nothing was written.</exception>

@@ -131,6 +131,11 @@ internal sealed class SlicedCommand(SliceServices services, Reservation reservat
     {
         try
         {
+            if (WriteRefusals.FreesSpace(request.Command))
+            {
+                _slices.NoteFreesSpace();
+            }
+
             for (int attempt = 1; !TryPrepare(request, path); attempt++)
             {
                 if (attempt == AttemptsMax)

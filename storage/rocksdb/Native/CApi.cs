@@ -24,6 +24,21 @@ internal static unsafe partial class CApi
     public static partial void rocksdb_get_options_from_string(Handle defaults, string text, Handle options, ref nint error);
 
     [LibraryImport(Library.Name)]
+    public static partial nint rocksdb_eventlistener_create(
+        nint state, delegate* unmanaged<nint, void> destroy, nint flushBegin, nint flushEnd, nint compactionBegin, nint compactionEnd,
+        nint subcompactionBegin, nint subcompactionEnd, nint fileIngested, delegate* unmanaged<nint, uint, nint, void> backgroundError,
+        nint stallChanged, nint memtableSealed);
+
+    [LibraryImport(Library.Name)]
+    public static partial void rocksdb_options_add_eventlistener(Handle options, nint listener);
+
+    [LibraryImport(Library.Name)]
+    public static partial void rocksdb_status_ptr_get_error(nint status, ref nint error);
+
+    [LibraryImport(Library.Name)]
+    public static partial void rocksdb_reset_status(nint status);
+
+    [LibraryImport(Library.Name)]
     public static partial nint rocksdb_lru_cache_options_create();
 
     [LibraryImport(Library.Name)]

@@ -31,6 +31,7 @@ internal sealed unsafe class Database : IDisposable
         rocksdb_get_options_from_string(
             _options, "block_based_table_factory={partition_filters=false;index_type=kBinarySearch}", _levelZeroOptions, ref error);
         RocksDbException.ThrowIf(error);
+        Compactions.AddTo(_options);
         _db = new Handle(rocksdb_open(_options, path, ref error), rocksdb_close);
         RocksDbException.ThrowIf(error);
         _family = new Handle(rocksdb_get_default_column_family_handle(_db), rocksdb_column_family_handle_destroy);
@@ -39,8 +40,13 @@ internal sealed unsafe class Database : IDisposable
 
     public BlockCache Cache { get; }
 
+    public CompactionListener Compactions { get; } = new();
+
     /// <summary>How many flushes and compactions have failed since it was opened.</summary>
     public long BackgroundErrors => long.Parse(GetProperty("rocksdb.background-errors"), CultureInfo.InvariantCulture);
+
+    /// <summary>The size of the finished files, including those that only open scans still use.</summary>
+    public long FileBytes => long.Parse(GetProperty("rocksdb.total-sst-files-size"), CultureInfo.InvariantCulture);
 
     public byte[]? Get(ReadOnlySpan<byte> key) => Get(key, _reading);
 
@@ -174,10 +180,11 @@ internal sealed unsafe class Database : IDisposable
     }
 
     /// <returns>False if it reports an error. If only the options file cannot be written, it takes effect all the same.</returns>
-    public bool TrySetAutoCompaction(bool isOn)
+    public bool TrySetOptions(params (string Name, long Value)[] options)
     {
         nint error = 0;
-        rocksdb_set_options(_db, 1, ["disable_auto_compactions"], [isOn ? "false" : "true"], ref error);
+        string[] values = [.. options.Select(static option => option.Value.ToString(CultureInfo.InvariantCulture))];
+        rocksdb_set_options(_db, options.Length, [.. options.Select(static option => option.Name)], values, ref error);
         rocksdb_free(error);
         return error == 0;
     }
@@ -190,14 +197,7 @@ internal sealed unsafe class Database : IDisposable
         RocksDbException.ThrowIf(error);
     }
 
-    public void SetOption(string name, string value)
-    {
-        nint error = 0;
-        rocksdb_set_options(_db, 1, [name], [value], ref error);
-        RocksDbException.ThrowIf(error);
-    }
-
-    /// <summary>Sets an option of the whole database, where <see cref="SetOption"/> sets one of its column family.</summary>
+    /// <summary>Sets an option of the whole database, where <see cref="TrySetOptions"/> sets those of its column family.</summary>
     /// <remarks>It takes effect even if the options file cannot be written, as on a full disk. Nothing reads that file.</remarks>
     public void SetDatabaseOption(string name, int value)
     {

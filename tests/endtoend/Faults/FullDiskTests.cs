@@ -157,33 +157,21 @@ public sealed class FullDiskTests
         await Eventually.HoldsAsync("the replica is empty", () => reader.Call("DBSIZE").Integer == 0);
     }
 
-    /// <summary>The store alone fills the disk, and holds more than there is room for; or has many small files, and no
-    /// room to merge them.</summary>
+    /// <summary>The store alone fills the disk, with a few large files or many small ones.</summary>
     [TestMethod]
-    [DataRow(KeysAtMost, 1)]
-    [DataRow(160, 40)]
-    public async Task FullOfItsOwnData_KeysDeleted_TakesWritesAgain(int keysInFile, int saves)
+    [DataRow(KeysAtMost)]
+    [DataRow(40)]
+    public async Task FullOfItsOwnData_KeysDeleted_TakesWritesAgain(int keysInFile)
     {
         const int Left = 10;
         using var ports = new ReservedPorts();
         using var disk = new MemoryDisk(DiskMegabytes);
         using NodeProcess node = await NodeProcess.StartAsync(Uncompressed(disk, ports));
-        int acknowledged = 0;
         using (RespClient client = node.Connect())
         {
-            await Eventually.HoldsAsync("the store finds no room", 5 * Eventually.Patience, () =>
-            {
-                int end = acknowledged + keysInFile;
-                while (acknowledged < end && !Set(client, acknowledged).IsError)
-                {
-                    acknowledged++;
-                }
-
-                saves--;
-                return client.Call("SAVE").IsError && acknowledged < end && saves <= 0;
-            });
+            int acknowledged = await FillAsync(client, keysInFile, number => Set(client, number));
             string[] deleted = [.. Enumerable.Range(Left, acknowledged - Left).Select(SampleData.Key)];
-            Assert.AreEqual(deleted.Length, client.Call(["DEL", .. deleted]).Integer);
+            await RemoveAsync(client, ["DEL", .. deleted]);
         }
 
         // More than the segment of the journal can have left.
@@ -201,17 +189,28 @@ public sealed class FullDiskTests
     public async Task NoRoomToCompact_StillTakesCheckpoints()
     {
         const int Keys = 700;
-        const int BytesFreed = 55 * 1024 * 1024;
+        const int BallastBytes = 62 * 1024 * 1024;
         using var ports = new ReservedPorts();
         using var disk = new MemoryDisk(DiskMegabytes);
         using NodeProcess node = await NodeProcess.StartAsync(Uncompressed(disk, ports));
         using RespClient client = node.Connect();
         SampleData.Write(client, 0, Keys, ValueBytes);
         Assert.IsFalse(client.Call("SAVE").IsError);
-        using (FileStream ballast = File.OpenWrite(disk.Fill()))
+
+        // Of a fixed size, since a running compaction makes the free space look smaller.
+        await Eventually.HoldsAsync("the ballast fits", () =>
         {
-            ballast.SetLength(ballast.Length - BytesFreed);
-        }
+            try
+            {
+                File.WriteAllBytes(disk.File("ballast"), new byte[BallastBytes]);
+                return true;
+            }
+            catch (IOException)
+            {
+                File.Delete(disk.File("ballast"));
+                return false;
+            }
+        });
 
         for (int file = 0; file < 40; file++)
         {
@@ -219,35 +218,78 @@ public sealed class FullDiskTests
         }
     }
 
+    /// <summary>The live keys take more than is free. The connection lasts, so the node has not restarted.</summary>
     [TestMethod]
-    public async Task FullOfItsOwnData_KeysExpire_TakesWritesAgain()
+    [DataRow(100)]
+    [DataRow(2)]
+    public async Task FullOfItsOwnData_KeysExpire_TakesWritesAgain(int oneKeptIn)
     {
-        const int Left = 10;
-        const int KeysInFile = 25;
         using var ports = new ReservedPorts();
         using var disk = new MemoryDisk(DiskMegabytes);
         using NodeProcess node = await NodeProcess.StartAsync(Uncompressed(disk, ports));
+        using RespClient client = node.Connect();
+        Assert.AreEqual("+OK", SampleData.Answer(client.Call("DEBUG", "SET-ACTIVE-EXPIRE", "0")));
+        int written = await FillAsync(client, keysInFile: 25, number => number % oneKeptIn == 0
+            ? Set(client, number)
+            : client.Call("SET", SampleData.Key(number), SampleData.Value(number, ValueBytes), "EX", "5"));
+        int[] kept = [.. Enumerable.Range(0, written).Where(number => number % oneKeptIn == 0)];
+
+        client.Call("DEBUG", "SET-ACTIVE-EXPIRE", "1");
+
+        await Eventually.HoldsAsync("the space is back", TimeSpan.FromMinutes(2), () =>
+            UsedBytes(disk) < ((long)kept.Length * ValueBytes) + (DiskMegabytes * 1024 * 1024 / 4));
+        await Eventually.HoldsAsync("writes are taken again", () => !Set(client, written).IsError);
+        Array.ForEach(kept, number => SampleData.AssertAllThere(client, number, 1, ValueBytes));
+    }
+
+    /// <summary>One collection fills the disk, and is larger than the memory for keys.</summary>
+    [TestMethod]
+    [DataRow("RPUSH big {1}", "LTRIM big 0 9", "LLEN big")]
+    [DataRow("RPUSH big {1}", "RPOP big {2}", "LLEN big")]
+    [DataRow("HSET big {0} {1}", "HDEL big {3}", "HLEN big")]
+    [DataRow("XADD big * field {1}", "XTRIM big MAXLEN 10", "XLEN big")]
+    public async Task FullOfItsOwnData_ElementsRemoved_TakesWritesAgain(string add, string remove, string count)
+    {
+        const int Left = 10;
+        using var ports = new ReservedPorts();
+        using var disk = new MemoryDisk(DiskMegabytes);
+        NodeSettings settings = Uncompressed(disk, ports);
+        using NodeProcess node = await NodeProcess.StartAsync(settings with
+        {
+            Environment = new Dictionary<string, string>(settings.Environment) { ["MAREKVS_MEMORY_MAX"] = "64mb" },
+        });
         using (RespClient client = node.Connect())
         {
-            Assert.AreEqual("+OK", SampleData.Answer(client.Call("DEBUG", "SET-ACTIVE-EXPIRE", "0")));
-            SampleData.Write(client, 0, Left, ValueBytes);
-            int next = Left;
-            await Eventually.HoldsAsync("the store finds no room", 5 * Eventually.Patience, () =>
-            {
-                int end = next + KeysInFile;
-                while (next < end && !client.Call("SET", SampleData.Key(next), SampleData.Value(next, ValueBytes), "EX", "5").IsError)
-                {
-                    next++;
-                }
+            int written = await FillAsync(client, keysInFile: 100, number => client.Call([.. add.Split(' ').Select(word =>
+                word == "{0}" ? SampleData.Key(number) : word == "{1}" ? SampleData.Value(number, ValueBytes) : word)]));
+            string fields = string.Join(' ', Enumerable.Range(Left, written - Left).Select(SampleData.Key));
 
-                return client.Call("SAVE").IsError && next < end;
-            });
-            client.Call("DEBUG", "SET-ACTIVE-EXPIRE", "1");
+            await RemoveAsync(client, string.Format(CultureInfo.InvariantCulture, remove, "", "", written - Left, fields).Split(' '));
         }
 
-        await Eventually.HoldsAsync(
-            "the space is back", TimeSpan.FromMinutes(2), () => new DriveInfo(disk.Path).AvailableFreeSpace > DiskMegabytes * 1024 * 1024 * 3 / 4);
-        await RecoversAsync(node, writer => !Set(writer, Left).IsError, reader => SampleData.AssertAllThere(reader, 0, Left + 1, ValueBytes));
+        await Eventually.HoldsAsync("the space is back", TimeSpan.FromMinutes(2), () => UsedBytes(disk) < DiskMegabytes * 1024 * 1024 / 4);
+        await RecoversAsync(node, writer => !Set(writer, 0).IsError, reader => Assert.AreEqual(Left, reader.Call(count.Split(' ')).Integer));
+    }
+
+    [TestMethod]
+    public async Task FullDisk_TakesATransactionThatOnlyRemoves()
+    {
+        using var ports = new ReservedPorts();
+        using var disk = new MemoryDisk(DiskMegabytes);
+        using NodeProcess node = await NodeProcess.StartAsync(Uncompressed(disk, ports));
+        using RespClient client = node.Connect();
+        client.Call("RPUSH", "list", "a", "b");
+        client.Call("SET", "string", "a");
+        disk.Fill();
+        WriteUntilRefused(client, from: 0);
+
+        string[] commands = ["MULTI", "LPOP list", "DEL string", "EXEC", "MULTI", "LPOP list", "SET string b", "EXEC"];
+        RespReply[] replies = [.. commands.Select(command => client.Call(command.Split(' ')))];
+
+        Assert.IsFalse(replies[3].IsError, replies[3].TextOrNull);
+        Assert.StartsWith("EXECABORT ", replies[7].Text);
+        Assert.AreEqual(1, client.Call("LLEN", "list").Integer);
+        Assert.AreEqual(0, client.Call("EXISTS", "string").Integer);
     }
 
     /// <summary>Each deleted page is also written to the log, which then exceeds the free space.</summary>
@@ -292,7 +334,7 @@ public sealed class FullDiskTests
         }
     }
 
-    /// <summary>RocksDB goes on by itself only with room for a whole write buffer. The journal has room all the time.</summary>
+    /// <summary>Less than a write buffer is freed. The journal has room all the time.</summary>
     [TestMethod]
     public async Task StoreAloneFoundNoRoom_KeysDeleted_SavesAgain()
     {
@@ -338,6 +380,33 @@ public sealed class FullDiskTests
             ["MAREKVS_ENABLE_DEBUG_COMMAND"] = "yes",
         },
     };
+
+    private static long UsedBytes(MemoryDisk disk) => (DiskMegabytes * 1024L * 1024) - new DriveInfo(disk.Path).AvailableFreeSpace;
+
+    /// <summary>Writes until the node's own data leaves no room: a write is refused just after a checkpoint. Whether the store
+    /// fails as well depends on when it compacts.</summary>
+    /// <returns>How many writes were acknowledged.</returns>
+    private static async Task<int> FillAsync(RespClient client, int keysInFile, Func<int, RespReply> write)
+    {
+        int next = 0;
+        await Eventually.HoldsAsync("the disk is full", 5 * Eventually.Patience, () =>
+        {
+            client.Call("SAVE");
+            int first = next;
+            while (next < first + keysInFile && !write(next).IsError)
+            {
+                next++;
+            }
+
+            // A running compaction causes refusals much earlier.
+            return next == first && (long)next * ValueBytes > DiskMegabytes * 1024 * 1024 * 3 / 5;
+        });
+        return next;
+    }
+
+    /// <summary>A compaction that runs out of space holds the whole disk for a second, and even a removal can be refused then.</summary>
+    private static Task RemoveAsync(RespClient client, string[] command) =>
+        Eventually.HoldsAsync($"{command[0]} is accepted", () => !client.Call(command).IsError);
 
     /// <summary>Waits until a write is taken, and checks the data then. A node whose store has met the full disk starts
     /// anew some time after there is room, which ends its connections.</summary>

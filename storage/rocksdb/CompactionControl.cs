@@ -1,0 +1,126 @@
+using System.Numerics;
+using Marekvs.Abstractions;
+using Marekvs.Storage.RocksDb.Native;
+
+namespace Marekvs.Storage.RocksDb;
+
+/// <summary>Switches automatic compaction on and off, and fits compactions to the free disk space. After one has run out of space it
+/// stays off, since each retry would fill the disk again and make flushes fail. While it is off, level 0 does not stall writes.</summary>
+internal sealed class CompactionControl : IDisposable
+{
+    /// <summary>The least input of a compaction, and the least gain in space that is worth another attempt.</summary>
+    private const long StepBytesMin = 8 * 1024 * 1024;
+
+    private const long DefaultBaseLevelBytes = RocksDbSettings.BufferBytes * RocksDbSettings.NewFilesMerged;
+
+    /// <summary>Writes wait for compaction when level 0 has this many files.</summary>
+    private const int UsualFilesMax = 20;
+    private const int TightFilesMax = RocksDbSettings.NewFilesMerged + 1;
+
+    private readonly Database _db;
+    private readonly string _path;
+    private readonly Lock _lock = new();
+    private (long Step, long Base) _limits = (RocksDbSettings.CompactionBytesMax, DefaultBaseLevelBytes);
+    private long? _spaceAtFailure;
+    private bool _isWanted;
+    private bool _isSuspended;
+    private bool _isOn;
+    private bool _isDisposed;
+
+    public CompactionControl(Database db, string path)
+    {
+        (_db, _path) = (db, path);
+        db.Compactions.OutOfSpace += NoteOutOfSpace;
+    }
+
+    /// <summary>Whether automatic compaction is to run, space permitting. At first it is not.</summary>
+    public bool IsWanted
+    {
+        get => _isWanted;
+        set => Change(() => _isWanted = value);
+    }
+
+    /// <summary>Whether the last compaction ran out of space, and there is no more of it now.</summary>
+    public bool IsOutOfSpace
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return _spaceAtFailure is not null;
+            }
+        }
+    }
+
+    /// <summary>The size of the level below level 0, unless the disk is tight. It takes effect with <see cref="FitToDisk"/>.</summary>
+    public long BaseLevelBytes { get; set; } = DefaultBaseLevelBytes;
+
+    /// <summary>Whether compactions are smaller than usual for lack of space.</summary>
+    public bool IsDiskTight => _limits.Step < RocksDbSettings.CompactionBytesMax;
+
+    /// <summary>Unlimited if the file system does not tell.</summary>
+    private long FreeBytes => Measure(() => new DriveInfo(_path).AvailableFreeSpace) ?? long.MaxValue;
+
+    /// <summary>Keeps automatic compactions from starting until <see cref="Resume"/>.</summary>
+    /// <returns>False if RocksDB reports an error.</returns>
+    public bool TrySuspend() => Change(() => _isSuspended = true);
+
+    public void Resume() => Change(() => _isSuspended = false);
+
+    /// <summary>A manual compaction has succeeded, so the next automatic one may have less to write.</summary>
+    public void NoteCompacted() => Change(() => _spaceAtFailure = null);
+
+    /// <summary>Limits a compaction to half of the free space, and ends the pause if that has grown.</summary>
+    /// <remarks>Level 0 is compacted as a whole, with the level below, so those two have to be kept small instead.</remarks>
+    public void FitToDisk() => Change(() =>
+    {
+        long free = FreeBytes;
+        _spaceAtFailure = free > _spaceAtFailure + StepBytesMin ? null : _spaceAtFailure;
+
+        // Rounded, because setting an option writes a file.
+        long step = Math.Clamp(1L << BitOperations.Log2((ulong)free / 2), StepBytesMin, RocksDbSettings.CompactionBytesMax);
+        (long Step, long Base) limits = (step, Math.Min(BaseLevelBytes, step < RocksDbSettings.CompactionBytesMax ? step / 2 : long.MaxValue));
+        if (limits != _limits)
+        {
+            _limits = limits;
+            _db.TrySetOptions(
+                ("max_compaction_bytes", limits.Step),
+                ("max_bytes_for_level_base", limits.Base),
+                ("level0_slowdown_writes_trigger", IsDiskTight ? TightFilesMax : UsualFilesMax));
+        }
+    });
+
+    public void Dispose() => Change(() => _isDisposed = true);
+
+    private static long? Measure(Func<long> bytes)
+    {
+        try
+        {
+            return bytes();
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>The space that it had includes its unfinished files, if they are still there. Too low a figure costs one more attempt.</summary>
+    private void NoteOutOfSpace() => OutOfMemoryGuard.Run(() => Change(() => _spaceAtFailure = Measure(() =>
+        new DriveInfo(_path).AvailableFreeSpace + Math.Max(0, new DirectoryInfo(_path).EnumerateFiles("*.sst").Sum(static file => file.Length) - _db.FileBytes)) ?? 0));
+
+    private bool Change(Action change)
+    {
+        lock (_lock)
+        {
+            if (_isDisposed)
+            {
+                return false;
+            }
+
+            change();
+            bool wasOn = _isOn;
+            _isOn = _isWanted && !_isSuspended && _spaceAtFailure is null;
+            return _isOn == wasOn || _db.TrySetOptions(("disable_auto_compactions", _isOn ? 0 : 1));
+        }
+    }
+}
