@@ -1,6 +1,9 @@
+using System.Text;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Storage;
 using Marekvs.Modules.Keys;
+using Marekvs.Modules.Strings;
+using Marekvs.Storage.Engine.Resident;
 using Marekvs.Testing;
 
 namespace Marekvs.Storage.Engine.Tests;
@@ -52,6 +55,45 @@ public sealed class LargeCheckpointTests
         await Assert.ThrowsExactlyAsync<StorageException>(() => runner.Keyspace.CheckpointAsync());
         Change(runner, Names / 10);
         store.FailsCommits = false;
+        await runner.ReopenAsync();
+        Check(runner);
+    }
+
+    /// <summary>The rollback is held up at a key of the other shard, after it has passed the collection.</summary>
+    [TestMethod]
+    [DataRow(100)]
+    [DataRow(Names)]
+    public async Task Checkpoint_TheStoreRefuses_UnloadingDuringTheRollbackLosesNothing(int changes)
+    {
+        var store = new SortedStore();
+        await using var runner = new KeyspaceRunner(
+            new RunnerSettings(Shards: 2, ResidentElementsMax: 16), store, new BagModule(), new KeysModule(), new StringsModule());
+        KeyspaceData data = runner.Keyspace.Data;
+        ushort partition = KeyspaceData.PartitionOf("bag"u8);
+        Shard shard = data.ShardOf(partition);
+        string later = Enumerable.Range(0, 10_000).Select(static number => $"k{number}").First(name =>
+            KeyspaceData.PartitionOf(Encoding.ASCII.GetBytes(name)) is var other && other > partition && data.ShardOf(other) != shard);
+        Change(runner, Names);
+        await runner.Keyspace.CheckpointAsync();
+        Change(runner, changes);
+        runner.Run($"SET {later} v");
+        KeyEntry bag = shard.Find(data.HashOf("bag"u8), "bag"u8)!;
+        (store.HoldsCommits, store.FailsCommits) = (true, true);
+        Task checkpoint = Task.Run(() => runner.Keyspace.CheckpointAsync());
+        await Eventually.HoldsAsync("the batch is taken", () => store.IsHoldingCommit);
+
+        lock (data.ShardOf(Encoding.ASCII.GetBytes(later)).Lock)
+        {
+            store.HoldsCommits = false;
+            Assert.IsTrue(SpinWait.SpinUntil(() => Volatile.Read(ref bag.IsDirty), Eventually.Patience));
+            data.Memory.Ceiling = 0;
+            data.Memory.Unload(shard);
+            data.Memory.Ceiling = long.MaxValue;
+        }
+
+        await Assert.ThrowsExactlyAsync<StorageException>(() => checkpoint);
+        store.FailsCommits = false;
+        Check(runner);
         await runner.ReopenAsync();
         Check(runner);
     }

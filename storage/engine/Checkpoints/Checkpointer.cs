@@ -339,6 +339,8 @@ internal sealed class Checkpointer
     /// <summary>The round failed: what was taken is changed again.</summary>
     private void GiveBack()
     {
+        // First, because the elements of a key that is no longer flushing may be unloaded unless they are dirty.
+        _collections.GiveBack();
         foreach (Taken taken in _taken)
         {
             lock (taken.Shard.Lock)
@@ -354,7 +356,6 @@ internal sealed class Checkpointer
         _dirty.Clear();
         _blocks.RollBack();
         _taken.Clear();
-        _collections.GiveBack();
         foreach ((_, Slice slice) in _partitions.SelectMany(_data.Partitions.SlicesOf))
         {
             slice.Saved = SavedRows.Unknown;

@@ -91,6 +91,7 @@ internal sealed class CollectionWriter(KeyspaceData data, KeyRows rows)
     }
 
     /// <summary>The store refused: what was written is changed again.</summary>
+    /// <remarks>Until all its parts are back, only <see cref="KeyEntry.IsFlushing"/> keeps a collection's unsaved elements in memory.</remarks>
     public void GiveBack()
     {
         _copies.Clear();
@@ -114,7 +115,6 @@ internal sealed class CollectionWriter(KeyspaceData data, KeyRows rows)
         {
             lock (taken.Shard.Lock)
             {
-                taken.Entry.IsFlushing = false;
                 if (!taken.Entry.IsDropped && taken.Entry.Elements is { } elements)
                 {
                     elements.ReturnRemoved(taken.Removed, taken.IsPurged);
@@ -128,6 +128,14 @@ internal sealed class CollectionWriter(KeyspaceData data, KeyRows rows)
             }
 
             last = taken.Entry;
+        }
+
+        foreach (Taken taken in _taken)
+        {
+            lock (taken.Shard.Lock)
+            {
+                taken.Entry.IsFlushing = false;
+            }
         }
 
         _taken.Clear();
@@ -149,7 +157,6 @@ internal sealed class CollectionWriter(KeyspaceData data, KeyRows rows)
             }
 
             parts = 1 + (elements.Tree.DirtyLeaves / LeavesAtOnce);
-            entry.IsFlushing = true;
             entry.IsUnwritten = false;
             removals = TakeRemovals(shard, entry, elements);
             if (removals is null)
@@ -180,6 +187,7 @@ internal sealed class CollectionWriter(KeyspaceData data, KeyRows rows)
 
         RemovedElements? removed = elements.TakeRemoved();
         _taken.Add(new Taken(shard, entry, removed, isPurged));
+        entry.IsFlushing = true;
         if (elements.ObjectId != 0)
         {
             return removed is null ? null : new ElementRemovals(rows, entry, removed);
