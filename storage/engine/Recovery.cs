@@ -48,7 +48,9 @@ internal sealed class Recovery(
         _loadedBytes = 0;
         Stamp stamp = JournalEntry.StampOf(entry);
         Origin origin = JournalEntry.OriginOf(entry);
-        context.Clock.Observe(stamp);
+
+        // The applied vector rises to the closed stamp. A later write below it would count as already deleted.
+        context.Clock.Observe(Stamp.Max(stamp, JournalEntry.ClosedOf(entry)));
         if (origin.Node == context.Origin.Node && origin > context.Origin)
         {
             // One of this node, under a later incarnation than the checkpoint knew.

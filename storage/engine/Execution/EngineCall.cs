@@ -439,12 +439,12 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
     /// <summary>The handler of a command has returned.</summary>
     public void EndCommand(CommandSpec command, CommandArgs args)
     {
+        _deltas.PassInsertions();
         if (!Footprint.IsFollowing)
         {
             return;
         }
 
-        _deltas.PassInsertions();
         BlindWrites.EndCommand();
         _leases.EndCommand(command, args);
         Footprint.AddGroupOf(command);

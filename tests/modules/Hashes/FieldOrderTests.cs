@@ -6,6 +6,23 @@ namespace Marekvs.Modules.Tests.Hashes;
 [TestClass]
 public sealed class FieldOrderTests
 {
+    /// <summary>Each new field takes a timestamp. The wall clock stands still here, which is like one that was set back.</summary>
+    [TestMethod]
+    public async Task AfterACrash_NewWrites_ComeAfterAllReplayedInsertions()
+    {
+        await using KeyspaceRunner runner = ModuleSet.Open();
+        runner.Run("HSET kept a 1 b 1 c 1 d 1 e 1 f 1 g 1 h 1");
+        await runner.CrashAsync();
+        runner.Run("HSET again old 1");
+        runner.Run("DEL again");
+        runner.Run("HSET again new 1");
+        runner.Run("HSET kept last 1");
+        await runner.CrashAsync();
+
+        Assert.AreEqual(Resp.Bulks(["new"]), runner.Run("HKEYS again"));
+        Assert.AreEqual(Resp.Bulks(["a", "b", "c", "d", "e", "f", "g", "h", "last"]), runner.Run("HKEYS kept"));
+    }
+
     [TestMethod]
     [DataRow(4096, 6)]
     [DataRow(4096, 512)]
