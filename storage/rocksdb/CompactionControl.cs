@@ -24,8 +24,10 @@ internal sealed class CompactionControl : IDisposable
     private long? _spaceAtFailure;
     private bool _isWanted;
     private bool _isSuspended;
-    private bool _isOn;
     private bool _isDisposed;
+
+    // What RocksDB was told last; null if it reported an error.
+    private bool? _isOn = false;
 
     public CompactionControl(Database db, string path)
     {
@@ -104,9 +106,15 @@ internal sealed class CompactionControl : IDisposable
         }
     }
 
-    /// <summary>The space that it had includes its unfinished files, if they are still there. Too low a figure costs one more attempt.</summary>
-    private void NoteOutOfSpace() => OutOfMemoryGuard.Run(() => Change(() => _spaceAtFailure = Measure(() =>
-        new DriveInfo(_path).AvailableFreeSpace + Math.Max(0, new DirectoryInfo(_path).EnumerateFiles("*.sst").Sum(static file => file.Length) - _db.FileBytes)) ?? 0));
+    /// <summary>Too low a figure costs one more attempt.</summary>
+    private void NoteOutOfSpace() => OutOfMemoryGuard.Run(() => Change(() => _spaceAtFailure = Measure(SpaceOfFailedCompaction) ?? 0));
+
+    /// <summary>Includes its unfinished files, if they are still there.</summary>
+    private long SpaceOfFailedCompaction()
+    {
+        long unfinished = new DirectoryInfo(_path).EnumerateFiles("*.sst").Sum(static file => file.Length) - _db.FileBytes;
+        return new DriveInfo(_path).AvailableFreeSpace + Math.Max(0, unfinished);
+    }
 
     private bool Change(Action change)
     {
@@ -118,9 +126,9 @@ internal sealed class CompactionControl : IDisposable
             }
 
             change();
-            bool wasOn = _isOn;
-            _isOn = _isWanted && !_isSuspended && _spaceAtFailure is null;
-            return _isOn == wasOn || _db.TrySetOptions(("disable_auto_compactions", _isOn ? 0 : 1));
+            bool isOn = _isWanted && !_isSuspended && _spaceAtFailure is null;
+            _isOn = _isOn == isOn || _db.TrySetOptions(("disable_auto_compactions", isOn ? 0 : 1)) ? isOn : null;
+            return _isOn is not null;
         }
     }
 }

@@ -108,6 +108,14 @@ public sealed class KeyspaceRunner : IAsyncDisposable
     /// <param name="milliseconds">How far.</param>
     public void Advance(long milliseconds) => Time.Advance(TimeSpan.FromMilliseconds(milliseconds));
 
+    /// <summary>Unloads all that the memory limit could: clean keys, and the clean elements and pages of the others.</summary>
+    public void Unload()
+    {
+        Keyspace.Data.Memory.Ceiling = 0;
+        Array.ForEach(Keyspace.Data.Shards, Keyspace.Data.Memory.Unload);
+        Keyspace.Data.Memory.Ceiling = long.MaxValue;
+    }
+
     /// <summary>The notifications raised since the last call, as <c>class event key</c>; the class is the letter
     /// that Redis's notify-keyspace-events has for it. Before a key of another database than 0 stands <c>@number:</c>.
     /// </summary>

@@ -1,0 +1,122 @@
+using Marekvs.Abstractions.Storage;
+using Marekvs.Modules.Tests.Arrays;
+using Marekvs.Modules.Tests.Streams;
+using Marekvs.Testing;
+
+namespace Marekvs.Modules.Tests;
+
+/// <summary>Half of all checkpoints fail, as on a full disk, with commands and unloading before, during and after each, and crashes.
+/// Replies must equal those of a keyspace that keeps everything in memory.</summary>
+[TestClass]
+public sealed class FailedCheckpointTests
+{
+    private const int Steps = 3000;
+
+    /// <summary>Each row draws the commands with one initial, so that its few keys are written often between two checkpoints.</summary>
+    [TestMethod]
+    [DataRow('H', 0)]
+    [DataRow('H', 4096)]
+    [DataRow('Z', 8)]
+    [DataRow('S', 8)]
+    [DataRow('L', 0)]
+    [DataRow('L', 4096)]
+    [DataRow('X', 8)]
+    [DataRow('A', 8)]
+    public async Task RandomCommands_AroundFailedCheckpoints_LoseNothing(char initial, int residentElementsMax)
+    {
+        // After a range tombstone, a sorted set would wait for the checkpoint that the test holds up.
+        var settings = new RunnerSettings(ResidentElementsMax: residentElementsMax) { RangeTombstoneElements = initial == 'Z' ? int.MaxValue : 16 };
+
+        Assert.IsNull(await FindDifferenceAsync(settings, Draw(initial).Take(Steps)));
+    }
+
+    /// <summary>Commands, and steps of the test in lower case.</summary>
+    private static IEnumerable<string[]> Draw(char initial)
+    {
+        var random = new Random(initial);
+        var commands = new RandomCommands(random);
+        var arrays = new RandomArrayCommands(random, slots: 3000);
+        var streams = new RandomStreamCommands(random);
+        string[] NextCommand() => random.Next(8) switch { 0 => arrays.Next(), 1 => streams.Next(), _ => commands.NextSteady() };
+        string[] NextOfFamily() => Enumerable.Repeat(0, int.MaxValue).Select(_ => NextCommand()).First(command =>
+            command[0][0] == initial || command[0] is "DEL" or "UNLINK" or "RENAME" or "COPY" or "RPUSH");
+        while (true)
+        {
+            yield return random.Next(400) switch
+            {
+                < 4 => ["crash"],
+                < 16 => ["begin", "storing"],
+                < 32 => ["begin", "failing"],
+                < 64 => ["end"],
+                < 128 => ["unload"],
+                _ => NextOfFamily(),
+            };
+        }
+    }
+
+    private static async Task<string?> FindDifferenceAsync(RunnerSettings settings, IEnumerable<string[]> steps)
+    {
+        await using KeyspaceRunner reference = ModuleSet.Open();
+        await using KeyspaceRunner runner = ModuleSet.Open(settings);
+        Task? checkpoint = null;
+        async Task EndCheckpointAsync()
+        {
+            var store = (SortedStore)runner.Store;
+            store.HoldsCommits = false;
+            if (Interlocked.Exchange(ref checkpoint, null) is { } running)
+            {
+                // Unloading races with the rollback.
+                while (!running.IsCompleted)
+                {
+                    runner.Unload();
+                }
+
+                await (store.FailsCommits ? Assert.ThrowsExactlyAsync<StorageException>(() => running) : running);
+                store.FailsCommits = false;
+            }
+        }
+
+        try
+        {
+            foreach ((int number, string[] step) in steps.Index())
+            {
+                // A rename may wait for the checkpoint.
+                if (step[0] is "begin" or "end" or "crash" or "RENAME" or "RENAMENX" or "MOVE")
+                {
+                    await EndCheckpointAsync();
+                }
+
+                switch (step)
+                {
+                    case ["begin", var outcome]:
+                        var store = (SortedStore)runner.Store;
+                        (store.HoldsCommits, store.FailsCommits) = (true, outcome == "failing");
+                        checkpoint = Task.Run(() => runner.Keyspace.CheckpointAsync());
+                        Assert.IsTrue(SpinWait.SpinUntil(() => store.IsHoldingCommit, Eventually.Patience));
+                        break;
+                    case ["crash"]:
+                        await runner.CrashAsync();
+                        break;
+                    case ["unload"]:
+                        runner.Unload();
+                        break;
+                    case not ["end"]:
+                        reference.Connection.PacksKeys = runner.Connection.PacksKeys = false;
+                        (string expected, string actual) = (reference.Connection.RunArguments(step), runner.Connection.RunArguments(step));
+                        if (actual != expected)
+                        {
+                            return $"step {number}: {string.Join(' ', step)} answers {actual} instead of {expected}";
+                        }
+
+                        break;
+                }
+            }
+
+            return null;
+        }
+        finally
+        {
+            await EndCheckpointAsync();
+        }
+    }
+}
