@@ -2,6 +2,7 @@ using System.Collections;
 using Marekvs.Host.Plugins;
 using Marekvs.Host.Settings;
 using Marekvs.Host.Startup;
+using Marekvs.Host.State;
 using Microsoft.Extensions.Logging;
 
 Dictionary<string, string> environment = Environment.GetEnvironmentVariables()
@@ -18,6 +19,7 @@ return await ModuleVerbs.TryRunAsync(args, environment, Console.Out, Console.Err
     int? code = await LaunchAsync(options, restarts: 0);
     for (int restarts = 1; code is null; restarts++)
     {
+        NodeMemory.ReleaseStoppedNode();
         code = await LaunchAsync(options with { RepairJournal = false }, restarts);
     }
 

@@ -8,7 +8,8 @@ namespace Marekvs.Host.Commands;
 /// and clients, because modules ask for it when they are made.</summary>
 internal sealed class NestedCommands : INestedCommands
 {
-    private readonly ConcurrentBag<SessionCalls> _idle = [];
+    // Not a ConcurrentBag: every thread that used it would keep its items, and so a stopped node, in memory.
+    private readonly ConcurrentQueue<SessionCalls> _idle = [];
     private ClientRegistry? _clients;
 
     /// <summary>All commands.</summary>
@@ -30,7 +31,7 @@ internal sealed class NestedCommands : INestedCommands
     {
         var client = call.Session as Session;
         SessionCalls calls = client?.IdleCalls as SessionCalls ??
-            (_idle.TryTake(out SessionCalls? idle) ? idle : new SessionCalls(this));
+            (_idle.TryDequeue(out SessionCalls? idle) ? idle : new SessionCalls(this));
         client?.IdleCalls = null;
         calls.Start(call);
         return calls;
@@ -47,7 +48,7 @@ internal sealed class NestedCommands : INestedCommands
         }
         else
         {
-            _idle.Add(calls);
+            _idle.Enqueue(calls);
         }
     }
 }

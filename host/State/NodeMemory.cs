@@ -32,6 +32,16 @@ internal sealed class NodeMemory(NodeSettings settings, TimeProvider time)
     /// <summary>A conflict with a configured limit, or null. A conflict with the container's limit only causes a warning.</summary>
     public string? Error => settings.Get(SettingTable.MemoryLimit).Amount > 0 ? Budget.Conflict : null;
 
+    /// <summary>Frees the memory of the node that owned the process, before the next one starts.</summary>
+    public static void ReleaseStoppedNode()
+    {
+        (HeapRoom.OfProcess.Pacer, HeapRoom.OfProcess.Reclaimer) = (null, null);
+        HeapRoom.OfProcess.GiveBack();
+
+        // Packed keys are outside the heap.
+        GC.WaitForPendingFinalizers();
+    }
+
     /// <summary>Gives the store its share, and the rest to the heap.</summary>
     /// <exception cref="StorageException">The store's own settings do not fit.</exception>
     public void Attach(IStore store)

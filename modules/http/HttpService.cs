@@ -24,8 +24,8 @@ public sealed class HttpService : INetworkService, IStoreObserver, IBackgroundJo
         CollectorRegistry registry = Metrics.NewCustomRegistry();
         MetricFactory factory = Metrics.WithCustomRegistry(registry);
         _storage = new StorageMeters(factory);
-        registry.AddBeforeCollectCallback(new ModuleMetrics(extensions, factory, logs.CreateLogger("modules")).Refresh);
-        _metrics = new NodeMetrics(registry, settings, node, statistics, commands, cluster);
+        _metrics = new NodeMetrics(
+            registry, new ModuleMetrics(extensions, factory, logs.CreateLogger("modules")), settings, node, statistics, commands, cluster);
         _history = new LoadHistory(statistics, commands, time);
         var machineNames = new Lazy<IReadOnlyList<string>>(HostNames.OfMachine);
         var names = new HostNames(settings.Read<IReadOnlyList<string>>(HttpAccess.NamesSetting), () => machineNames.Value.Append(cluster.View.Self.Host));

@@ -9,8 +9,8 @@ namespace Marekvs.Modules.Http;
 /// counting costs nothing more on the path of a command.
 /// </summary>
 internal sealed class NodeMetrics(
-    CollectorRegistry registry, INodeSettings settings, INodeState node, INodeStatistics statistics, ICommandStatistics commands,
-    IClusterTopology cluster)
+    CollectorRegistry registry, ModuleMetrics modules, INodeSettings settings, INodeState node, INodeStatistics statistics,
+    ICommandStatistics commands, IClusterTopology cluster)
 {
     private readonly MetricFactory _factory = Metrics.WithCustomRegistry(registry);
     private readonly List<Action<IReadOnlyList<NodeStatistic>>> _refresh = [];
@@ -25,11 +25,13 @@ internal sealed class NodeMetrics(
         AddCommands();
         AddProcess();
         AddCluster();
-        registry.AddBeforeCollectCallback(Refresh);
     }
 
     public async Task WriteAsync(Stream text)
     {
+        // The registry keeps its own callbacks in thread-local storage, where they would keep a stopped node in memory.
+        modules.Refresh();
+        Refresh();
         await registry.CollectAndExportAsTextAsync(text);
         text.Write(Encoding.UTF8.GetBytes(LatencySummary.Write(commands)));
     }

@@ -16,7 +16,8 @@ internal sealed class ModuleReads(KeyspaceData data, IStore store, KeyReader key
 {
     private const int PageBytes = 64 * 1024;
 
-    private readonly ConcurrentBag<KeyCall> _spareCalls = [];
+    // Not a ConcurrentBag: every thread that used it would keep its items, and so a closed keyspace, in memory.
+    private readonly ConcurrentQueue<KeyCall> _spareCalls = [];
     private int _running;
     private volatile bool _isClosed;
 
@@ -93,7 +94,7 @@ internal sealed class ModuleReads(KeyspaceData data, IStore store, KeyReader key
 
     private async ValueTask RunAsync(CommandHandler handler, byte[] name, int database, CancellationToken cancellation)
     {
-        KeyCall call = _spareCalls.TryTake(out KeyCall? spare) ? spare : new KeyCall();
+        KeyCall call = _spareCalls.TryDequeue(out KeyCall? spare) ? spare : new KeyCall();
         (call.Handler, call.Session.Database) = (handler, database);
         (CallTicket ticket, RespWriter reply, bool hasWaited) = (call.Ticket, call.Reply, false);
         ArgumentRange[] ranges = [default, new ArgumentRange(0, name.Length)];
@@ -122,7 +123,7 @@ internal sealed class ModuleReads(KeyspaceData data, IStore store, KeyReader key
         if (!hasWaited)
         {
             call.Handler = null;
-            _spareCalls.Add(call);
+            _spareCalls.Enqueue(call);
         }
     }
 

@@ -41,4 +41,30 @@ public sealed class NodeStopTests
             return targetMethod.Invoke(_watched.Cluster, args);
         }
     }
+
+    /// <summary>After a storage failure a new node starts in the same process, within the same memory limit.</summary>
+    [TestMethod]
+    public async Task StoppedNode_IsGarbage()
+    {
+        WeakReference keyspace = await UseAndStopAsync();
+
+        await Eventually.HoldsAsync("its keyspace is collected", () =>
+        {
+            // As on a busy node, no thread of the pool retires and takes its thread-local storage with it.
+            Task.WaitAll(Enumerable.Range(0, ThreadPool.ThreadCount).Select(static _ => Task.Run(static () => Thread.SpinWait(200_000))));
+            GC.Collect();
+            GC.WaitForPendingFinalizers();
+            return !keyspace.IsAlive;
+        });
+    }
+
+    private static async Task<WeakReference> UseAndStopAsync()
+    {
+        await using TestNode node = await TestNode.StartAsync(["keys", "hashes", "scripting", "search"]);
+        using RedisConnection client = node.Connect();
+        Assert.AreEqual(":1\r\n", client.Run("EVAL \"return redis.call('HSET', KEYS[1], 'f', 'word')\" 1 k"));
+        Assert.AreEqual("+OK\r\n", client.Run("FT.CREATE index SCHEMA f TEXT"));
+        await Eventually.HoldsAsync("the key is indexed", () => client.Run("FT.SEARCH index word").Contains("word", StringComparison.Ordinal));
+        return new WeakReference(node.Server.Keyspace);
+    }
 }
