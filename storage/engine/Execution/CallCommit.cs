@@ -2,7 +2,6 @@ using System.Globalization;
 using System.Text;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Cluster;
-using Marekvs.Abstractions.Commands;
 using Marekvs.Storage.Engine.Causality;
 using Marekvs.Storage.Engine.Journal;
 using Marekvs.Storage.Engine.Resident;

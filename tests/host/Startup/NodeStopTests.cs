@@ -44,18 +44,19 @@ public sealed class NodeStopTests
 
     /// <summary>After a storage failure a new node starts in the same process, within the same memory limit.</summary>
     [TestMethod]
-    public async Task StoppedNode_IsGarbage()
+    public void StoppedNode_IsGarbage()
     {
-        WeakReference keyspace = await UseAndStopAsync();
+        // Synchronous, so that the thread that created the node stays alive with its thread-local storage.
+        WeakReference keyspace = UseAndStopAsync().GetAwaiter().GetResult();
 
-        await Eventually.HoldsAsync("its keyspace is collected", () =>
-        {
-            // As on a busy node, no thread of the pool retires and takes its thread-local storage with it.
-            Task.WaitAll(Enumerable.Range(0, ThreadPool.ThreadCount).Select(static _ => Task.Run(static () => Thread.SpinWait(200_000))));
-            GC.Collect();
-            GC.WaitForPendingFinalizers();
-            return !keyspace.IsAlive;
-        });
+        Assert.IsTrue(SpinWait.SpinUntil(
+            () =>
+            {
+                GC.Collect();
+                GC.WaitForPendingFinalizers();
+                return !keyspace.IsAlive;
+            },
+            Eventually.Patience));
     }
 
     private static async Task<WeakReference> UseAndStopAsync()
