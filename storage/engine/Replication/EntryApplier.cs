@@ -321,7 +321,8 @@ internal sealed class EntryApplier(
             }
             else if (key is { Elements.IsPaged: true } && records.Tag != RangeTombstone.Tag)
             {
-                mayScan |= _joins.ConcernsWholeKey(records.Tag) || _joins.MayScan(key);
+                mayScan |= _joins.ConcernsWholeKey(records.Tag) || _joins.MayScan(key) ||
+                    DueElements.NeedsScan(key.Elements, entry.Stamp.UnixMilliseconds);
                 Preload.NeedRecord(key, _joins.SuffixOf(records));
             }
         }

@@ -19,6 +19,7 @@ internal sealed class RecordJoins(
     private readonly RecordWriter _suffix = new(64);
     private readonly KeyRange _ranges = new(data, reader);
     private readonly PassedDeadlines _deadlines = new(data, context, reader);
+    private readonly DueElements _due = new(data, reader);
     private readonly FlushCommit _flushes = new(data, context, changes);
     private readonly RangeJoins _trims = new(data, context);
     private OverwriteJoins? _overwrites;
@@ -77,8 +78,8 @@ internal sealed class RecordJoins(
         else if (!CellCodec.IsPatch(record.Delta) || !TryPatch(entry, record.Tag, CellCodec.Read(record.Delta).Dots[0]))
         {
             _deadlines.MakeWay(entry, then, isOwn: _isReplay, Effects);
-            ExpireElements(entry, then, record.Tag, record.Element);
-            Join(entry, record.Tag, record.Element, record.Delta, stamp);
+            _due.RemoveBefore(entry, then, record.Tag, record.Element, Effects);
+            Join(entry, record.Tag, record.Element, record.Delta, stamp, then);
         }
 
         if (!isReplay)
@@ -235,34 +236,11 @@ internal sealed class RecordJoins(
         Cell brought = LargeValues.Resolve(entry, record);
         RecordKind kind = data.Types.Single!.Kind;
         _deadlines.MakeWay(entry, then, isOwn: _isReplay, Effects);
-        ExpireElements(entry, then, kind.Tag, element: default);
+        _due.RemoveBefore(entry, then, kind.Tag, element: default, Effects);
         Put(entry, [kind.Tag], Joined(entry.Value.Hiding(null), brought, kind, entry));
     }
 
-    /// <summary>Removes what had expired when a delta was written, and what its writer therefore did not speak of: the
-    /// element itself, or all there was. Another element stays, for its life may have been prolonged.</summary>
-    private void ExpireElements(KeyEntry entry, long then, byte tag, ReadOnlySpan<byte> element)
-    {
-        if (entry.Elements is not { IsPaged: false } elements || elements.NextDeadline > then)
-        {
-            return;
-        }
-
-        if (elements.IsAllDue(Moment.At(then)))
-        {
-            Effects.EmptyElements(entry);
-        }
-        else if (data.Types.KindOf(tag) is { } kind && !ReferenceEquals(kind, data.Types.Single?.Kind))
-        {
-            ElementSuffix.Write(_suffix, kind, element);
-            if (elements.Get(_suffix.Written) is { IsVisible: true } state && state.Deadline <= then)
-            {
-                Effects.VanishElement(entry, _suffix.Written);
-            }
-        }
-    }
-
-    private void Join(KeyEntry entry, byte tag, ReadOnlySpan<byte> element, ReadOnlySpan<byte> delta, Stamp stamp)
+    private void Join(KeyEntry entry, byte tag, ReadOnlySpan<byte> element, ReadOnlySpan<byte> delta, Stamp stamp, long then)
     {
         if (tag == JournalEntry.ClearTag)
         {
@@ -277,7 +255,7 @@ internal sealed class RecordJoins(
                 Adopt(clear.Entries);
             }
 
-            ClearKey(entry, clear, withCounters: element.SequenceEqual(JournalEntry.WithCounters));
+            ClearKey(entry, clear, withCounters: element.SequenceEqual(JournalEntry.WithCounters), then);
             return;
         }
 
@@ -428,17 +406,18 @@ internal sealed class RecordJoins(
     private bool IsKnown(ushort partition, Dot dot) =>
         !context.Faults.HasFlag(ReplicationFault.ApplyTwice) && context.IsApplied(partition, dot);
 
-    /// <summary>Takes out of a collection what a clear vector covers, element by element where much stays.</summary>
-    public void ClearKey(KeyEntry entry, VersionVector clear, bool withCounters = false)
+    /// <summary>Takes out of a collection what a clear vector covers, element by element where much stays. If the time of the
+    /// delete is given, the counters that had expired by then go too.</summary>
+    public void ClearKey(KeyEntry entry, VersionVector clear, bool withCounters = false, long then = long.MinValue)
     {
-        if (entry.Elements is not { IsBlank: false } elements || TryEmpty(entry, clear, withCounters))
+        if (entry.Elements is not { IsBlank: false } elements || TryEmpty(entry, clear, withCounters, then))
         {
             return;
         }
 
         foreach ((byte[] suffix, RecordState state) in reader.ElementsOf(entry))
         {
-            RecordState left = state.Cleared(clear, withCounters);
+            RecordState left = DueElements.Cleared(state, clear, withCounters, then);
             if (IsSame(left, state))
             {
                 continue;
@@ -457,7 +436,7 @@ internal sealed class RecordJoins(
 
     /// <summary>Nearly always a delete leaves nothing, or the little that was written beside it. Then the collection goes in one step,
     /// without bringing a paged one in, and that little is put back.</summary>
-    private bool TryEmpty(KeyEntry entry, VersionVector clear, bool withCounters)
+    private bool TryEmpty(KeyEntry entry, VersionVector clear, bool withCounters, long then)
     {
         List<StoredElement> spared = [];
         DeleteScan? scan = Preload.FindSurvivors(entry, clear);
@@ -465,7 +444,7 @@ internal sealed class RecordJoins(
         long covered = (scan?.Covered ?? 0) + (candidates is null ? 0 : scan!.InMemory.Covered);
         foreach ((byte[] suffix, RecordState state) in candidates ?? _ranges.ElementsOf(entry, scan?.Survivors))
         {
-            RecordState left = state.Cleared(clear, withCounters);
+            RecordState left = DueElements.Cleared(state, clear, withCounters, then);
             if (left.IsEmpty)
             {
                 covered++;

@@ -1,0 +1,73 @@
+using Marekvs.Abstractions.Crdt;
+using Marekvs.Abstractions.Records;
+using Marekvs.Storage.Engine.Execution;
+using Marekvs.Storage.Engine.Resident;
+
+namespace Marekvs.Storage.Engine.Replication;
+
+/// <summary>Expiry is not journaled, so a record says nothing of the elements that its writer had already reaped. This removes
+/// those that would change the result of joining it. Other due elements stay, because their TTL may have been extended.</summary>
+internal sealed class DueElements(KeyspaceData data, ColdReader reader)
+{
+    private const byte DeadlineTag = StorageKeys.ElementDeadlineTag;
+
+    private readonly RecordWriter _suffix = new(64);
+
+    /// <summary>Whether it takes a read of the store to tell if all elements of a key are due.</summary>
+    public static bool NeedsScan(Collection elements, long then) =>
+        elements.IsPaged && elements.NextDeadline <= then && 2 * elements.CountOf(DeadlineTag) == elements.Counts.Total &&
+        elements.Tree.Rank(StorageKeys.ElementDeadline(then + 1, [])) == elements.Tree.Rank([DeadlineTag + 1]);
+
+    /// <summary>What a delete leaves of an element. A counter without a reset survives it, unless its deadline had passed and goes with it.</summary>
+    public static RecordState Cleared(in RecordState state, VersionVector delete, bool withCounters, long then)
+    {
+        RecordState left = state.Cleared(delete, withCounters);
+        return state.Deadline <= then && left is { IsVisible: true, Deadline: Cell.NoDeadline } ? left.Tombstones : left;
+    }
+
+    /// <summary>Removes the element of a record if it was due when that was written, or all elements if all were. The key is locked.</summary>
+    /// <exception cref="Abstractions.Storage.StorageException">The store failed.</exception>
+    public void RemoveBefore(KeyEntry entry, long then, byte tag, ReadOnlySpan<byte> element, CallEffects effects)
+    {
+        if (entry.Elements is not { } elements || elements.NextDeadline > then)
+        {
+            return;
+        }
+
+        RecordState state = Load(entry, tag, element);
+        if (state.IsVisible && state.Deadline > then)
+        {
+            return;
+        }
+
+        if (elements.IsAllDue(Moment.At(then)) || (NeedsScan(elements, then) && !HasStoredDeadlineAfter(entry, then)))
+        {
+            effects.EmptyElements(entry);
+        }
+        else if (state.IsVisible)
+        {
+            effects.VanishElement(entry, _suffix.Written);
+        }
+    }
+
+    /// <returns>An empty state for a record that is no element.</returns>
+    private RecordState Load(KeyEntry entry, byte tag, ReadOnlySpan<byte> element)
+    {
+        if (data.Types.KindOf(tag) is not { } kind || ReferenceEquals(kind, data.Types.Single?.Kind))
+        {
+            return default;
+        }
+
+        ElementSuffix.Write(_suffix, kind, element);
+        if (!entry.Elements!.Knows(_suffix.Written))
+        {
+            reader.LoadElement(entry, _suffix.ToArray());
+        }
+
+        return entry.Elements.Get(_suffix.Written);
+    }
+
+    private bool HasStoredDeadlineAfter(KeyEntry entry, long then) => reader.ReadFrom(entry, StorageKeys.ElementDeadline(then + 1, []))
+        .TakeWhile(static row => row.Suffix[0] == DeadlineTag)
+        .Any(row => !entry.Elements!.Knows(row.Suffix));
+}
