@@ -115,6 +115,15 @@ internal sealed class CallExpiry(
         }
     }
 
+    /// <summary>A deadline survives a concurrent delete of its collection, and must not apply to the next one.</summary>
+    public void RemoveLeftoverDeadline(KeyEntry entry)
+    {
+        if (entry is { Doubt: null, Elements.Register.Deadline: not Cell.NoDeadline })
+        {
+            call.Effects.SetRegister(entry, deltas.RemoveRegister(entry));
+        }
+    }
+
     /// <summary>Deletes all that a key shows.</summary>
     public void DeleteContent(KeyEntry entry)
     {

@@ -163,6 +163,10 @@ internal sealed class CallKeys(
         {
             expiry.DeleteExpired(entry);
         }
+        else if (entry is { Elements.Register.IsEmpty: false, HasContent: false })
+        {
+            expiry.RemoveLeftoverDeadline(entry);
+        }
 
         return entry;
     }

@@ -94,7 +94,7 @@ internal sealed class ElementVerbs(EngineCall call, CallDeltas deltas, CallEffec
         }
 
         RecordState old = GetForWrite(entry, kind, element, suffix, ref at);
-        long deadline = options.KeepDeadline ? old.Deadline : options.Deadline;
+        long deadline = old.DeadlineAfter(options);
         if (options.IfChanged && entry.Elements?.Hidden is null && deltas.IsUnchanged(entry, kind, old, payload, deadline))
         {
             return false;

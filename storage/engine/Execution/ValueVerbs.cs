@@ -14,9 +14,7 @@ internal sealed class ValueVerbs(CallDeltas deltas, CallEffects effects)
         ref RecordState old = ref entry.Value;
         bool added = !old.IsVisible;
         deltas.RenewStamp(old);
-        long deadline = !options.KeepDeadline ? options.Deadline
-            : entry.HasDoubtedDeadline ? Cell.NoDeadline
-            : old.Deadline;
+        long deadline = options.KeepDeadline && entry.HasDoubtedDeadline ? Cell.NoDeadline : old.DeadlineAfter(options);
         if (kind.Merge is null && deltas.IsPlain(old, options))
         {
             deltas.PutPlain(entry, kind, default, payload, deadline);
@@ -34,7 +32,7 @@ internal sealed class ValueVerbs(CallDeltas deltas, CallEffects effects)
     /// <summary>The same over a record that is not here.</summary>
     public bool Replace(KeyEntry entry, RecordKind kind, in RecordState old, ReadOnlySpan<byte> payload, in PutOptions options)
     {
-        long deadline = options.KeepDeadline ? old.Deadline : options.Deadline;
+        long deadline = old.DeadlineAfter(options);
         bool added = !old.IsVisible;
         effects.SetValue(entry, kind.Tag, deltas.Put(entry, kind, default, old, payload, options.State, deadline));
         return added;

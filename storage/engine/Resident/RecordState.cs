@@ -246,6 +246,9 @@ internal struct RecordState
         return From(cell);
     }
 
+    /// <summary>The deadline of a write over it. One that has only survived a concurrent delete is not kept.</summary>
+    public readonly long DeadlineAfter(in PutOptions options) => !options.KeepDeadline ? options.Deadline : IsVisible ? Deadline : Cell.NoDeadline;
+
     /// <summary>What a delete leaves of it; see <see cref="Cell.Clear"/>.</summary>
     public readonly RecordState Cleared(VersionVector clear, bool withCounters = false)
     {
