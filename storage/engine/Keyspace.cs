@@ -922,12 +922,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         // Before the replay, which needs not look up what the store surely has not.
         _learner.LearnIfDue();
         Replay(recovery);
-        for (ushort partition = 0; partition < Limits.Partitions; partition++)
-        {
-            _data.Partitions.BoundByClock(partition);
-        }
-
-        _context.IsReplaying = false;
+        recovery.End();
         _archive?.Begin(isNew: state is null);
         _sliced.Recover();
         _incarnations.Open();

@@ -1,5 +1,6 @@
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Crdt;
+using Marekvs.Abstractions.Records;
 using Marekvs.Abstractions.Storage;
 using Marekvs.Storage.Engine.Causality;
 using Marekvs.Storage.Engine.Execution;
@@ -13,6 +14,8 @@ namespace Marekvs.Storage.Engine;
 /// Takes entries of the journal into memory again: every delta is joined into what is there, which changes nothing
 /// when the store already had it.
 /// </summary>
+/// <remarks>Expiry is not a join. If the store already lacks an expired key, an earlier write would recreate it without its TTL. So a
+/// write is skipped if its slice is known to include it (<see cref="Slice.StoredThrough"/>).</remarks>
 internal sealed class Recovery(
     KeyspaceData data, CausalContext context, ColdReader reader, Tombstones tombstones, ChangeCommit changes,
     PartitionHoldings holdings, IncarnationStarts starts)
@@ -25,6 +28,8 @@ internal sealed class Recovery(
     // The memory of the keys that the current entry has loaded. They stay until the next checkpoint.
     private long _loadedBytes;
 
+    private Stamp _newestStored;
+
     /// <summary>Entries taken in.</summary>
     public long Entries { get; private set; }
 
@@ -35,7 +40,20 @@ internal sealed class Recovery(
         foreach ((int space, ushort partition, Slice slice) in SliceRows.ReadAll(store))
         {
             data.AddStored(space, partition, slice);
+            _newestStored = Stamp.Max(_newestStored, slice.StoredThrough);
         }
+    }
+
+    /// <summary>Ends the replay. No later write may have a timestamp that a stored slice claims.</summary>
+    public void End()
+    {
+        context.Clock.Observe(_newestStored);
+        for (ushort partition = 0; partition < Limits.Partitions; partition++)
+        {
+            data.Partitions.BoundByClock(partition);
+        }
+
+        context.IsReplaying = false;
     }
 
     /// <param name="entry">An entry.</param>
@@ -131,10 +149,23 @@ internal sealed class Recovery(
                 entry.WrittenThrough = Stamp.Max(entry.WrittenThrough, dot.Stamp);
             }
 
-            _joins.Join(entry, record, dot.Stamp, isReplay: isOwn);
+            if (IsStored(record, dot))
+            {
+                _joins.Effects.Touch(entry);
+            }
+            else
+            {
+                _joins.Join(entry, record, dot.Stamp, isReplay: isOwn);
+            }
+
             changes.Conclude(_joins.Effects, ChangeCause.Replay);
         }
     }
+
+    /// <summary>The sweep of a range tombstone may be unfinished, and a moment concerns the rest of its entry.</summary>
+    private bool IsStored(in JournalEntry.RecordEnumerator record, Dot dot) =>
+        dot.Origin.Node == context.Origin.Node && record.Tag != RangeTombstone.Tag && !JournalEntry.IsMoment(record, out _) &&
+        data.Partitions.Find(StoredName.SpaceOf(record.Name), record.Partition)?.StoredThrough >= dot.Stamp;
 
     private void Flush(ClearVector clear, Dot dot)
     {

@@ -30,6 +30,43 @@ public sealed class FailedCheckpointTests
         Assert.IsNull(await FindDifferenceAsync(settings, Draw(initial).Take(Steps)));
     }
 
+    [TestMethod]
+    [DataRow(1, 0)]
+    [DataRow(2, 4096)]
+    public async Task RandomExpiry_AroundFailedAndInterruptedCheckpoints_RestoresNothingAndLosesNothing(int seed, int residentElementsMax)
+    {
+        const string Key = "(a|a|b)";
+        const string Field = "(f|g|h)";
+        const string Ttl = "(10|30|1000)";
+        var random = new Random(seed);
+        var commands = new CommandDraws(
+            random,
+            $"(HSET|HINCRBY|HINCRBY) {Key} {Field} 1",
+            $"HPEXPIRE {Key} {Ttl} FIELDS 2 {Field} {Field}",
+            $"(HSETEX {Key} (PX {Ttl}|KEEPTTL) FIELDS 1 {Field} 2|PEXPIRE {Key} {Ttl})",
+            $"(HGETALL {Key}|PTTL {Key}|HPTTL {Key} FIELDS 3 f g h)",
+            $"(HDEL {Key} {Field}|DEL {Key}|RENAME {Key} {Key}|RPUSH {Key} x|INCR {Key})");
+        IEnumerable<string[]> steps = Enumerable.Range(0, Steps).Select(_ => random.Next(40) switch
+        {
+            0 => ["interrupt"],
+            1 => ["tick"],
+            < 6 => ["advance"],
+            _ => DrawFault(random) ?? commands.Next(),
+        });
+
+        Assert.IsNull(await FindDifferenceAsync(new RunnerSettings(ResidentElementsMax: residentElementsMax), steps));
+    }
+
+    private static string[]? DrawFault(Random random) => random.Next(400) switch
+    {
+        < 4 => ["crash"],
+        < 16 => ["begin", "storing"],
+        < 32 => ["begin", "failing"],
+        < 64 => ["end"],
+        < 128 => ["unload"],
+        _ => null,
+    };
+
     /// <summary>Commands, and steps of the test in lower case.</summary>
     private static IEnumerable<string[]> Draw(char initial)
     {
@@ -42,15 +79,7 @@ public sealed class FailedCheckpointTests
             command[0][0] == initial || command[0] is "DEL" or "UNLINK" or "RENAME" or "COPY" or "RPUSH");
         while (true)
         {
-            yield return random.Next(400) switch
-            {
-                < 4 => ["crash"],
-                < 16 => ["begin", "storing"],
-                < 32 => ["begin", "failing"],
-                < 64 => ["end"],
-                < 128 => ["unload"],
-                _ => NextOfFamily(),
-            };
+            yield return DrawFault(random) ?? NextOfFamily();
         }
     }
 
@@ -81,7 +110,7 @@ public sealed class FailedCheckpointTests
             foreach ((int number, string[] step) in steps.Index())
             {
                 // A rename may wait for the checkpoint.
-                if (step[0] is "begin" or "end" or "crash" or "RENAME" or "RENAMENX" or "MOVE")
+                if (step[0] is "begin" or "end" or "crash" or "interrupt" or "tick" or "RENAME" or "RENAMENX" or "MOVE")
                 {
                     await EndCheckpointAsync();
                 }
@@ -96,6 +125,17 @@ public sealed class FailedCheckpointTests
                         break;
                     case ["crash"]:
                         await runner.CrashAsync();
+                        break;
+                    case ["interrupt"]:
+                        await runner.Keyspace.CheckpointAsync();
+                        await runner.CrashAsync(withinCheckpoint: true);
+                        break;
+                    case ["tick"]:
+                        await runner.Keyspace.TickAsync();
+                        break;
+                    case ["advance"]:
+                        runner.Advance(10);
+                        reference.Advance(10);
                         break;
                     case ["unload"]:
                         runner.Unload();

@@ -54,7 +54,7 @@ internal sealed class CheckpointRounds(
     /// <summary>Deletes within this time share one compaction.</summary>
     private static readonly TimeSpan ReclaimInterval = TimeSpan.FromSeconds(20);
 
-    private readonly Checkpointer _checkpointer = new(data, journal, store, state.Clears);
+    private readonly Checkpointer _checkpointer = new(data, journal, store, state);
     private readonly SemaphoreSlim _gate = new(1, 1);
     private readonly CancellationTokenSource _giveUp = new();
     private readonly TaskCompletionSource _storeFailed = new(TaskCreationOptions.RunContinuationsAsynchronously);

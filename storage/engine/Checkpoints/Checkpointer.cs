@@ -32,7 +32,7 @@ internal sealed class Checkpointer
     private readonly KeyspaceData _data;
     private readonly JournalLog _journal;
     private readonly IStore _store;
-    private readonly PendingClears _clears;
+    private readonly NodeState _state;
     private readonly WriteBatch _batch = new();
     private readonly KeyRows _rows;
     private readonly CollectionWriter _collections;
@@ -50,9 +50,9 @@ internal sealed class Checkpointer
     // The memory of the largest recent batch.
     private long _peakBatchBytes;
 
-    public Checkpointer(KeyspaceData data, JournalLog journal, IStore store, PendingClears clears)
+    public Checkpointer(KeyspaceData data, JournalLog journal, IStore store, NodeState state)
     {
-        (_data, _journal, _store, _clears) = (data, journal, store, clears);
+        (_data, _journal, _store, _state) = (data, journal, store, state);
         _rows = new KeyRows(data.Types, data.PagesEagerly ? 0 : data.ResidentElementsMax, _batch);
         _blocks = new BlockWriter(_rows);
         _resets = new ResetSweeper(data, _batch);
@@ -86,7 +86,7 @@ internal sealed class Checkpointer
             }
 
             WriteTombstones(_data.Tombstones.Unwritten);
-            _clears.WriteRows(_batch);
+            _state.Clears.WriteRows(_batch);
             _data.LateDeadlines.Write(_batch);
             state = state with { HasPagedValues = _data.ValuePages.AreInUse, HasMovedValues = _data.ValuePages.HaveMoved };
             state = state with { HasStoredResets = _data.Resets.AreInUse, HasRestampedCounters = _data.Moves.HasRestampedCounters };
@@ -96,7 +96,7 @@ internal sealed class Checkpointer
             _data.Subscriptions?.Seal(_value.Written, _batch);
             _data.Moves.Write(_batch);
             Commit();
-            _clears.EndCheckpoint();
+            _state.Clears.EndCheckpoint();
             _data.Tombstones.EndCheckpoint();
             _data.Digests.CloseEmptyFiles();
             _data.StoredDeadlines.NoteCheckpoint(_firstDeadline);
@@ -218,7 +218,7 @@ internal sealed class Checkpointer
             SweepProgress.Save(_data.RangeSweeps, partition, name => shard.Find(_data.HashOf(name), name), _batch);
         }
 
-        _data.WriteSlices(partition, _batch, _value);
+        _data.WriteSlices(partition, _batch, _value, _state.HasCompleteSlices);
         _data.Subscriptions?.Save(partition, _batch);
         _data.Partitions.IsQueued[partition] = false;
     }

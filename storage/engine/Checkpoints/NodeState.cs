@@ -22,6 +22,9 @@ internal sealed class NodeState(
 
     public PendingClears Clears => remembered.Clears;
 
+    /// <summary>See <see cref="Slice.IsComplete"/>. A cluster node replays every write, because that lists its tombstones.</summary>
+    public bool HasCompleteSlices => context.Cluster.IsAlone && !context.IsReplaying;
+
     /// <summary>Takes the state, and the journal position it agrees with.</summary>
     /// <param name="watermark">The position, if it is known; else it is the end.</param>
     public (CheckpointState State, long Position) Take(long? watermark)

@@ -12,6 +12,7 @@ internal sealed class Slice
 {
     private const byte UnsweptFlag = 1;
     private const byte SharesObjectsFlag = 2;
+    private const byte CompleteFlag = 4;
 
     public long Keys;
     public long KeysWithDeadline;
@@ -25,6 +26,12 @@ internal sealed class Slice
 
     /// <summary>The same for this node's own writes; not stored.</summary>
     public Stamp WrittenThrough;
+
+    /// <summary>Whether the next row may claim all of this node's writes up to <see cref="ChangedThrough"/>. It may not during a replay.</summary>
+    public bool IsComplete;
+
+    /// <summary>What the row claimed that was read at startup: a replay skips this node's writes up to here.</summary>
+    public Stamp StoredThrough;
 
     /// <summary>The number of the flush for which it has to be swept, or 0; see <see cref="UnsweptSlices"/>.</summary>
     public int AwaitedFlush;
@@ -48,6 +55,7 @@ internal sealed class Slice
         var slice = new Slice { Keys = reader.ReadInt64(), KeysWithDeadline = reader.ReadInt64(), ChangedThrough = new Stamp(reader.ReadUInt64()) };
         byte flags = reader.ReadByte();
         (slice.AwaitedFlush, slice.SharesObjects) = (flags & UnsweptFlag, (flags & SharesObjectsFlag) != 0);
+        slice.StoredThrough = (flags & CompleteFlag) != 0 && slice.ChangedThrough != Stamp.Latest ? slice.ChangedThrough : Stamp.Zero;
         slice.Digest = digest;
         slice.Digest.Read(ref reader);
         return slice;
@@ -60,6 +68,7 @@ internal sealed class Slice
         KeysWithDeadline += other.KeysWithDeadline;
         ChangedThrough = Stamp.Max(ChangedThrough, other.ChangedThrough);
         WrittenThrough = ChangedThrough;
+        StoredThrough = other.StoredThrough;
         AwaitedFlush = Math.Max(AwaitedFlush, other.AwaitedFlush);
         SharesObjects |= other.SharesObjects;
         Digest.Toggle(other.Digest);
@@ -83,7 +92,7 @@ internal sealed class Slice
         row.WriteInt64(Keys);
         row.WriteInt64(KeysWithDeadline);
         row.WriteUInt64(ChangedThrough.Value);
-        row.WriteByte((byte)((AwaitedFlush > 0 ? UnsweptFlag : 0) | (SharesObjects ? SharesObjectsFlag : 0)));
+        row.WriteByte((byte)((AwaitedFlush > 0 ? UnsweptFlag : 0) | (SharesObjects ? SharesObjectsFlag : 0) | (IsComplete ? CompleteFlag : 0)));
         return XxHash3.HashToUInt64(row.Written);
     }
 }
