@@ -17,6 +17,9 @@ internal sealed class Chaos(SimulatedCluster cluster, Random random, bool losesD
     private readonly Dictionary<SimulatedNode, long> _jumped = [];
     private SimulatedNode? _leaving;
 
+    /// <inheritdoc cref="SimulationOptions.FailsCheckpoints"/>
+    public bool FailsCheckpoints { get; init; }
+
     /// <summary>A node that takes commands, or null.</summary>
     public SimulatedNode? ChooseClient()
     {
@@ -74,6 +77,10 @@ internal sealed class Chaos(SimulatedCluster cluster, Random random, bool losesD
             case < 152:
                 cluster.Trace($"{node} becomes slow");
                 cluster.Network.Slow(node.Number, random.Next(50, 400));
+                break;
+            case < 300 when FailsCheckpoints && node.IsUp:
+                node.Store.FailsCommits = !node.Store.FailsCommits;
+                cluster.Trace($"the store of {node} {(node.Store.FailsCommits ? "fails" : "works")}");
                 break;
         }
     }

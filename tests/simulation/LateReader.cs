@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Marekvs.Abstractions.Storage;
 
 namespace Marekvs.Simulation.Tests;
 
@@ -20,11 +21,11 @@ internal sealed class LateReader
     {
         if (Milliseconds == 0 && ++_reads % LateEvery != 0)
         {
-            read();
+            Run(read);
             return Task.CompletedTask;
         }
 
-        var late = new Task(read);
+        var late = new Task(() => Run(read));
         _late.Enqueue((late, _now + Milliseconds));
         return late;
     }
@@ -36,6 +37,19 @@ internal sealed class LateReader
         {
             _late.Dequeue().Read.RunSynchronously(TaskScheduler.Default);
             late.Read.GetAwaiter().GetResult();
+        }
+    }
+
+    /// <summary>The real thread logs a failure of the store, and continues.</summary>
+    private static void Run(Action read)
+    {
+        try
+        {
+            read();
+        }
+        catch (StorageException)
+        {
+            // Whoever asked finds no result.
         }
     }
 }

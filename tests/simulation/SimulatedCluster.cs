@@ -157,6 +157,7 @@ internal sealed class SimulatedCluster : IDisposable
         Network.HealAll();
         Network.Loss = Network.Duplication = 0;
         Network.DelayMax = 5;
+        Nodes.ForEach(static node => node.Store.FailsCommits = false);
         Nodes.Where(node => !node.IsUp).ToList().ForEach(Start);
     }
 

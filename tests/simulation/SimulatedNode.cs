@@ -3,6 +3,7 @@ using System.Globalization;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Crdt;
+using Marekvs.Abstractions.Storage;
 using Marekvs.Cluster.Gossip.Identity;
 using Marekvs.Cluster.Gossip.Ownership;
 using Marekvs.Cluster.Gossip.Reads;
@@ -121,6 +122,7 @@ internal sealed class SimulatedNode : IDisposable
     /// <param name="now">Milliseconds.</param>
     public void Start(ClusterView view, long now)
     {
+        _store.FailsCommits = false;
         var cluster = new ClusterKnowledge();
         Modules.Register(_options.Extensions?.Invoke(this) ?? []);
         var options = new KeyspaceOptions
@@ -227,10 +229,18 @@ internal sealed class SimulatedNode : IDisposable
             Sync();
         }
 
-        Reader.CatchUp(now);
-        _applier.CatchUp(now);
-        Routing.Tick(now);
-        Conversations.Tick(now);
+        try
+        {
+            Reader.CatchUp(now);
+            _applier.CatchUp(now);
+            Routing.Tick(now);
+            Conversations.Tick(now);
+        }
+        catch (StorageException) when (_store.FailsCommits)
+        {
+            // The replication thread logs it, and begins its next turn.
+        }
+
         if (now >= _tickAt)
         {
             _tickAt = now + _options.TickMilliseconds;

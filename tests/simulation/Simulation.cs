@@ -41,7 +41,7 @@ internal sealed class Simulation : IDisposable
             (network.DelayMax, network.Loss) = (options.DelayMax, 0);
         }
 
-        _chaos = new Chaos(_cluster, _random, options.LosesDisks, options.StartsAlone);
+        _chaos = new Chaos(_cluster, _random, options.LosesDisks, options.StartsAlone) { FailsCheckpoints = options.FailsCheckpoints };
         _workload = new Workload(_random, _oracle, _cluster.Trace, flushes: (_random.Next(4) == 0 && !options.IsNarrow) || options.HasFlushes)
         {
             Families = options.HasScripts ? Workload.Scripted(compares: !options.HasOnlyStreams)

@@ -82,6 +82,9 @@ internal sealed record SimulationOptions
     /// <summary>See <see cref="LateApplier.StallsShards"/>; needs <see cref="DefersApplies"/>.</summary>
     public bool StallsShards { get; init; }
 
+    /// <summary>Whether stores refuse all writes for a while, as on a full disk.</summary>
+    public bool FailsCheckpoints { get; init; }
+
     public ReplicationOptions Replication { get; init; } = new();
 
     /// <summary>Records whose digests are checked in a second; enough for some rounds in most runs.</summary>

@@ -61,7 +61,7 @@ internal sealed class ChunkJoins(
     {
         // A window of repair records is small, but the values that they are joined with need not be.
         bool pausesRepair = waits.PausesStreams && !applyLock.IsHeld && context.Presence.IsWhole(partition);
-        if (pausesRepair && !mayWait)
+        if (!mayWait && (pausesRepair || context.Clears.StoredVectorOf(partition) is not null))
         {
             return null;
         }
