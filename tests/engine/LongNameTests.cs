@@ -1,3 +1,4 @@
+using System.Globalization;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Modules.Strings;
 using Marekvs.Modules.Zsets;
@@ -91,9 +92,17 @@ public sealed class LongNameTests
     }
 
     [TestMethod]
-    public async Task UnloadedKeys_AreNotKeptByThePackingLists()
+    [DataRow(KeyBlock.NameBytesMax + 1)]
+    [DataRow(20_000)]
+    public async Task UnloadedKeys_AreNotKeptByThePackingLists(int nameBytes)
     {
-        await using KeyspaceRunner runner = await FillAsync("SET # v");
+        await using var runner = new KeyspaceRunner(new StringsModule());
+        for (int i = 0; i < Count; i++)
+        {
+            runner.Run($"SET {i.ToString(CultureInfo.InvariantCulture).PadRight(nameBytes, 'x')} v");
+        }
+
+        await runner.Keyspace.ReloadAsync();
 
         Assert.AreEqual(0, runner.Keyspace.Data.Shards.Sum(static shard => shard.Hot.Count + shard.Recent.Count));
     }

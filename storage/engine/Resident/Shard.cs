@@ -184,7 +184,7 @@ internal sealed class Shard
     /// <summary>Queues a small entry for <see cref="KeyPacking"/>, whose lists keep its name for a while after it is unloaded.</summary>
     public void PackLater(KeyEntry entry)
     {
-        if (!entry.IsListed && entry.Name.Length + entry.Value.Length < BlockSlabs.BlockBytesMax)
+        if (!entry.IsListed && entry.Name.Length <= KeyBlock.NameBytesMax && entry.Name.Length + entry.Value.Length < BlockSlabs.BlockBytesMax)
         {
             entry.IsListed = true;
             Recent.Enqueue(entry);
