@@ -2,6 +2,7 @@ using Marekvs.Modules.Hashes;
 using Marekvs.Modules.Keys;
 using Marekvs.Modules.Lists;
 using Marekvs.Modules.Strings;
+using Marekvs.Storage.Engine.Tests.Replication;
 using Marekvs.Testing;
 
 namespace Marekvs.Storage.Engine.Tests;
@@ -68,6 +69,33 @@ public sealed class ReplayAfterExpiryTests : IAsyncDisposable
         await _runner.CrashAsync();
 
         Assert.AreEqual(Resp.Bulk("new"), _runner.Run("GET k"));
+    }
+
+    [TestMethod]
+    [DataRow("RPUSH k v", 0)]
+    [DataRow("INCR k", 0)]
+    [DataRow("INCR k", 1)]
+    public async Task LastWrite_OfAnExpiredKeyInACluster_IsUndoneByRepair(string write, int crashed)
+    {
+        await using var sites = new Sites(2);
+        sites.A.Run(write);
+        sites.A.Run("PEXPIRE k 100");
+        sites.PullAll();
+        await sites.All[crashed].Keyspace.CheckpointAsync();
+        sites.A.Run(write);
+        sites.PullAll();
+        foreach (KeyspaceRunner site in sites.All)
+        {
+            site.Cluster.StableThrough = static (_, now) => now;
+            site.Advance(200);
+            await site.Keyspace.TickAsync();
+            await site.Keyspace.CheckpointAsync();
+        }
+
+        await sites.All[crashed].CrashAsync(withinCheckpoint: true);
+        sites.ExchangeAll();
+
+        sites.AssertAll(":0\r\n", "EXISTS k");
     }
 
     private Task CheckpointAsync(params string[] writes)
