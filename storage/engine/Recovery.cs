@@ -28,6 +28,7 @@ internal sealed class Recovery(
     // The memory of the keys that the current entry has loaded. They stay until the next checkpoint.
     private long _loadedBytes;
 
+    // The latest timestamp that a stored slice claims.
     private Stamp _newestStored;
 
     /// <summary>Entries taken in.</summary>

@@ -142,14 +142,16 @@ public sealed class StoredFormatTests
         await RowsAsync(new RunnerSettings(), "BAG.ADD k name 3", "PEXPIRE k 1000"));
 
     [TestMethod]
-    public void SliceRow_HasTheseBytes()
+    [DataRow(false, "00")]
+    [DataRow(true, "04")]
+    public void SliceRow_HasTheseBytes(bool isComplete, string flags)
     {
-        var slice = new Slice { Keys = 2, KeysWithDeadline = 1, ChangedThrough = new Stamp(9) };
+        var slice = new Slice { Keys = 2, KeysWithDeadline = 1, ChangedThrough = new Stamp(9), IsComplete = isComplete };
         slice.Digest.Toggle(keyHash: 0x105, contribution: 0xAB);
         var row = new RecordWriter();
         slice.Write(row);
         Assert.AreEqual(
-            "0200000000000000" + "0100000000000000" + "0900000000000000" + "00" + "05" + "AB00000000000000", Convert.ToHexString(row.Written));
+            "0200000000000000" + "0100000000000000" + "0900000000000000" + flags + "05" + "AB00000000000000", Convert.ToHexString(row.Written));
     }
 
     [TestMethod]

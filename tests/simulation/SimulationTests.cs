@@ -43,8 +43,8 @@ public sealed class SimulationTests
         ["split-entries"] = static seed => SimulationOptions.From(seed) with { SplitsEveryEntry = true, LargeKeyRecords = 16, HasFlushes = seed % 4 == 0 },
         ["paged-lists"] = SimulationOptions.WithPagedKeyLists,
         ["stored-deletes"] = static seed => (seed % 2 == 0 ? SimulationOptions.WithNewcomers(seed) : SimulationOptions.From(seed)) with { PendingDeleteBytesMax = 0 },
-        ["failing-checkpoints"] = static seed => (seed % 2 == 0 ? SimulationOptions.WithNewcomers(seed) with { PendingDeleteBytesMax = 0 } : SimulationOptions.From(seed))
-            with { FailsCheckpoints = true },
+        ["failing-checkpoints"] = static seed =>
+            (seed % 2 == 0 ? SimulationOptions.WithNewcomers(seed) with { PendingDeleteBytesMax = 0 } : SimulationOptions.From(seed)) with { FailsCheckpoints = true },
         ["renames"] = static seed => SimulationOptions.From(seed) with { Families = Workload.Renames, LargeKeyRecords = 1, RangeTombstoneElements = 2 },
         ["trims"] = static seed => SimulationOptions.From(seed) with { Families = Workload.Trims, RangeTombstoneElements = 1 },
         ["sliced-trims"] = static seed => SimulationOptions.From(seed) with { Families = Workload.Trims, LargeKeyRecords = 1 },

@@ -22,7 +22,7 @@ internal sealed class NodeState(
 
     public PendingClears Clears => remembered.Clears;
 
-    /// <summary>See <see cref="Slice.IsComplete"/>. A cluster node replays every write, because that lists its tombstones.</summary>
+    /// <summary>See <see cref="Slice.IsComplete"/>. A cluster node cannot skip its own removals, because it replays its peers' additions.</summary>
     public bool HasCompleteSlices => context.Cluster.IsAlone && !context.IsReplaying;
 
     /// <summary>Takes the state, and the journal position it agrees with.</summary>

@@ -1,5 +1,4 @@
 using Marekvs.Abstractions.Crdt;
-using Marekvs.Abstractions.Records;
 using Marekvs.Storage.Engine.Execution;
 using Marekvs.Storage.Engine.Resident;
 

@@ -1,5 +1,3 @@
-using Marekvs.Testing;
-
 namespace Marekvs.Storage.Engine.Tests.Replication;
 
 /// <summary>An EXPIRE survives a concurrent delete, for the sake of concurrent writes. It must not apply to a key that is created later.</summary>

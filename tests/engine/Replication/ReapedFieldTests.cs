@@ -54,7 +54,8 @@ public sealed class ReapedFieldTests
             Sites.Pull(replica, writer);
             await writer.CrashAsync();
 
-            Assert.AreEqual((Replay: expected, Replica: expected), (writer.Run(read), replica.Run(read)), $"{settings.ResidentElementsMax} resident");
+            Assert.AreEqual(expected, writer.Run(read), $"replay, {settings.ResidentElementsMax} resident");
+            Assert.AreEqual(expected, replica.Run(read), $"replica, {settings.ResidentElementsMax} resident");
         }
     }
 }
