@@ -1,5 +1,4 @@
 using System.Runtime.CompilerServices;
-using Marekvs.Abstractions.Storage;
 
 namespace Marekvs.Simulation.Tests;
 
@@ -21,11 +20,11 @@ internal sealed class LateReader
     {
         if (Milliseconds == 0 && ++_reads % LateEvery != 0)
         {
-            Run(read);
+            read();
             return Task.CompletedTask;
         }
 
-        var late = new Task(() => Run(read));
+        var late = new Task(read);
         _late.Enqueue((late, _now + Milliseconds));
         return late;
     }
@@ -37,19 +36,6 @@ internal sealed class LateReader
         {
             _late.Dequeue().Read.RunSynchronously(TaskScheduler.Default);
             late.Read.GetAwaiter().GetResult();
-        }
-    }
-
-    /// <summary>The real thread logs a failure of the store, and continues.</summary>
-    private static void Run(Action read)
-    {
-        try
-        {
-            read();
-        }
-        catch (StorageException)
-        {
-            // Whoever asked finds no result.
         }
     }
 }

@@ -199,13 +199,13 @@ internal sealed class SimulatedNetwork(Random random)
         }
     }
 
-    private static void Receive(SimulatedNode to, Packet packet, long now)
+    private static void Receive(SimulatedNode to, Packet packet, long now) => to.RunTurn(() =>
     {
         if (to.Conversations.Receive(packet.From, packet.Bytes, now) is { } refused)
         {
             throw new InvalidOperationException($"{to} refused a message of {packet.From}: {refused}");
         }
-    }
+    });
 
     private void Disconnect(SimulatedNode a, SimulatedNode b)
     {

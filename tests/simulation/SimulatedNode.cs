@@ -229,18 +229,13 @@ internal sealed class SimulatedNode : IDisposable
             Sync();
         }
 
-        try
+        RunTurn(() =>
         {
             Reader.CatchUp(now);
             _applier.CatchUp(now);
             Routing.Tick(now);
             Conversations.Tick(now);
-        }
-        catch (StorageException) when (_store.FailsCommits)
-        {
-            // The replication thread logs it, and begins its next turn.
-        }
-
+        });
         if (now >= _tickAt)
         {
             _tickAt = now + _options.TickMilliseconds;
@@ -249,6 +244,19 @@ internal sealed class SimulatedNode : IDisposable
             {
                 Keyspace.Data.Memory.DropClean();
             }
+        }
+    }
+
+    /// <summary>Runs a turn of the replication thread, which survives a failure of the store. Only an injected one is expected.</summary>
+    public void RunTurn(Action turn)
+    {
+        try
+        {
+            turn();
+        }
+        catch (StorageException) when (_store.FailsCommits)
+        {
+            // A real node logs it.
         }
     }
 
