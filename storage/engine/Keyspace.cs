@@ -899,7 +899,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         _data.Moves.Load(_store);
         (_data.Moves.HasRestamps, _data.Moves.HasRestampedCounters) = (state is { HasRestamps: true }, state is { HasRestampedCounters: true });
         _journalReader.Floor = _data.Moves.FirstForPeers;
-        recovery.LoadPartitions(_store);
+        bool isStoreAhead = recovery.LoadPartitions(_store, _journal.Sequence);
         _modules.Load(_store);
         _data.Resets.AreInUse = state is { HasStoredResets: true };
         _data.Resets.Load(_store);
@@ -912,9 +912,9 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
             _rounds.Run(JournalSegment.HeaderBytes);
             _store.Flush();
         }
-        else if (state.IsClean)
+        else if (state.IsClean || isStoreAhead)
         {
-            // From now on it is not: what is written next may be lost.
+            // From now on it is not clean: what is written next may be lost.
             _rounds.Run((long)_store.Watermark);
             _store.Flush();
         }

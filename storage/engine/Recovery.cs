@@ -12,15 +12,14 @@ namespace Marekvs.Storage.Engine;
 
 /// <summary>
 /// Takes entries of the journal into memory again: every delta is joined into what is there, which changes nothing
-/// when the store already had it.
+/// when the store already had it. <see cref="StoredWrites"/> are skipped.
 /// </summary>
-/// <remarks>Expiry is not a join. If the store already lacks an expired key, an earlier write would recreate it without its TTL. So a
-/// write is skipped if its slice is known to include it (<see cref="Slice.StoredThrough"/>).</remarks>
 internal sealed class Recovery(
     KeyspaceData data, CausalContext context, ColdReader reader, Tombstones tombstones, ChangeCommit changes,
     PartitionHoldings holdings, IncarnationStarts starts)
 {
     private readonly RecordJoins _joins = new(data, context, reader, tombstones, changes);
+    private readonly StoredWrites _stored = new(data.Partitions);
 
     // The number of the last entry with a move.
     private long _lastMoved;
@@ -28,27 +27,34 @@ internal sealed class Recovery(
     // The memory of the keys that the current entry has loaded. They stay until the next checkpoint.
     private long _loadedBytes;
 
-    // The latest timestamp that a stored slice claims.
-    private Stamp _newestStored;
-
     /// <summary>Entries taken in.</summary>
     public long Entries { get; private set; }
 
     /// <summary>Reads what the store has counted and summed up for each partition.</summary>
+    /// <param name="store">The store.</param>
+    /// <param name="lastEntry">The journal's last sequence number.</param>
+    /// <returns>Whether slices name later entries, as after <c>--repair-journal</c>. A checkpoint must correct them before those numbers are reused.</returns>
     /// <exception cref="StorageException">The store failed.</exception>
-    public void LoadPartitions(IStore store)
+    public bool LoadPartitions(IStore store, ulong lastEntry)
     {
+        bool isStoreAhead = false;
         foreach ((int space, ushort partition, Slice slice) in SliceRows.ReadAll(store))
         {
+            if (slice.Sequence > lastEntry)
+            {
+                (slice.Sequence, isStoreAhead) = (lastEntry, true);
+                data.ShardOf(partition).QueuePartition(partition);
+            }
+
             data.AddStored(space, partition, slice);
-            _newestStored = Stamp.Max(_newestStored, slice.StoredThrough);
         }
+
+        return isStoreAhead;
     }
 
-    /// <summary>Ends the replay. No later write may have a timestamp that a stored slice claims.</summary>
+    /// <summary>Ends the replay.</summary>
     public void End()
     {
-        context.Clock.Observe(_newestStored);
         for (ushort partition = 0; partition < Limits.Partitions; partition++)
         {
             data.Partitions.BoundByClock(partition);
@@ -83,7 +89,7 @@ internal sealed class Recovery(
             JournalEntry.RecordEnumerator records = JournalEntry.Records(entry);
             while (records.MoveNext())
             {
-                Apply(records, new Dot(stamp, origin), isOpen: stamp > JournalEntry.ClosedOf(entry));
+                Apply(records, new Dot(stamp, origin), isOpen: stamp > JournalEntry.ClosedOf(entry), _stored.Skips(records, JournalEntry.Sequence(entry)));
             }
         }
         catch (RecordFormatException e)
@@ -99,7 +105,7 @@ internal sealed class Recovery(
         }
     }
 
-    private void Apply(in JournalEntry.RecordEnumerator record, Dot dot, bool isOpen)
+    private void Apply(in JournalEntry.RecordEnumerator record, Dot dot, bool isOpen, bool isStored)
     {
         switch (record.Tag)
         {
@@ -150,7 +156,7 @@ internal sealed class Recovery(
                 entry.WrittenThrough = Stamp.Max(entry.WrittenThrough, dot.Stamp);
             }
 
-            if (IsStored(record, dot))
+            if (isStored)
             {
                 _joins.Effects.Touch(entry);
             }
@@ -162,11 +168,6 @@ internal sealed class Recovery(
             changes.Conclude(_joins.Effects, ChangeCause.Replay);
         }
     }
-
-    /// <summary>The sweep of a range tombstone may be unfinished, and a moment concerns the rest of its entry.</summary>
-    private bool IsStored(in JournalEntry.RecordEnumerator record, Dot dot) =>
-        dot.Origin.Node == context.Origin.Node && record.Tag != RangeTombstone.Tag && !JournalEntry.IsMoment(record, out _) &&
-        data.Partitions.Find(StoredName.SpaceOf(record.Name), record.Partition)?.StoredThrough >= dot.Stamp;
 
     private void Flush(ClearVector clear, Dot dot)
     {

@@ -142,11 +142,11 @@ public sealed class StoredFormatTests
         await RowsAsync(new RunnerSettings(), "BAG.ADD k name 3", "PEXPIRE k 1000"));
 
     [TestMethod]
-    [DataRow(false, "00")]
-    [DataRow(true, "04")]
-    public void SliceRow_HasTheseBytes(bool isComplete, string flags)
+    [DataRow(0UL, "00")]
+    [DataRow(7UL, "08" + "00" + "0700000000000000" + "00" + "0000000000000000")]
+    public void SliceRow_HasTheseBytes(ulong sequence, string flags)
     {
-        var slice = new Slice { Keys = 2, KeysWithDeadline = 1, ChangedThrough = new Stamp(9), IsComplete = isComplete };
+        var slice = new Slice { Keys = 2, KeysWithDeadline = 1, ChangedThrough = new Stamp(9), Sequence = sequence };
         slice.Digest.Toggle(keyHash: 0x105, contribution: 0xAB);
         var row = new RecordWriter();
         slice.Write(row);

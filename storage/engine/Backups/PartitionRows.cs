@@ -29,6 +29,10 @@ internal sealed class PartitionRows(IStore store, PartitionSet partitions) : IDi
                 page.WriteBytes(_rows.Key);
                 page.WriteLength(_rows.Value.Length);
                 page.WriteBytes(_rows.Value);
+                if (_rows.Key[0] == StorageKeys.Slices)
+                {
+                    Slice.ClearSequence(page.At(page.Length - _rows.Value.Length, _rows.Value.Length));
+                }
             }
         }
     }

@@ -14,12 +14,13 @@ namespace Marekvs.Storage.Engine.Backups;
 /// <param name="journal">The journal.</param>
 /// <param name="partitions">The partitions.</param>
 /// <param name="rows">Their rows.</param>
+/// <param name="stored">The records that the rows include. A restore has another journal, and could not tell.</param>
 /// <param name="position">The watermark of the rows.</param>
 /// <param name="retain">Sets the first position that is still needed.</param>
 /// <param name="resume">Lets repair and sliced commands continue; called once.</param>
 internal sealed class PartitionSnapshot(
-    CausalContext context, JournalLog journal, PartitionSet partitions, PartitionRows rows, long position, Action<long> retain, Action resume)
-    : IPartitionSnapshot
+    CausalContext context, JournalLog journal, PartitionSet partitions, PartitionRows rows, StoredWrites stored, long position,
+    Action<long> retain, Action resume) : IPartitionSnapshot
 {
     private long _position = position;
     private long _end;
@@ -75,7 +76,7 @@ internal sealed class PartitionSnapshot(
         {
             if (JournalEntry.StampOf(entry) <= cut || JournalEntry.OriginOf(entry) == default)
             {
-                ReplicatedEntry.Write(page, entry, partitions);
+                WriteUnstored(page, entry);
             }
 
             return true;
@@ -94,6 +95,27 @@ internal sealed class PartitionSnapshot(
 
         retain(long.MaxValue);
         rows.Dispose();
+    }
+
+    private void WriteUnstored(RecordWriter page, ReadOnlySpan<byte> entry)
+    {
+        (int start, uint count, bool followsOmitted) = (ReplicatedEntry.Begin(page, entry), 0, false);
+        for (JournalEntry.RecordEnumerator record = JournalEntry.Records(entry); record.MoveNext();)
+        {
+            bool isOmitted = stored.Skips(record, JournalEntry.Sequence(entry)) ||
+                (record.Partition != JournalEntry.EveryPartition && !partitions.Contains(record.Partition));
+            if (!isOmitted)
+            {
+                int token = JournalEntry.BeginRecord(page, record.Partition, record.Name, record.Tag, record.Element, record.RepeatsKey && !followsOmitted);
+                page.WriteBytes(record.Delta);
+                JournalEntry.EndRecord(page, token);
+                count++;
+            }
+
+            followsOmitted = isOmitted;
+        }
+
+        ReplicatedEntry.End(page, start, count);
     }
 
     /// <summary>How far an origin is applied in all of the partitions.</summary>

@@ -53,7 +53,8 @@ public sealed class PartitionSnapshots
     private PartitionSnapshot Create(PartitionSet partitions)
     {
         Retain((long)_store.Watermark);
-        return new PartitionSnapshot(_context, _journal, partitions, new PartitionRows(_store, partitions), Retained, Retain, Resume);
+        var stored = StoredWrites.Read(_store);
+        return new PartitionSnapshot(_context, _journal, partitions, new PartitionRows(_store, partitions), stored, Retained, Retain, Resume);
     }
 
     private void Retain(long position) => Volatile.Write(ref _retained, position);

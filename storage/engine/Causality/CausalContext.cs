@@ -92,6 +92,9 @@ internal sealed class CausalContext
     /// <summary>Whether the node is being opened: entries of its own journal are taken in.</summary>
     public bool IsReplaying { get; set; } = true;
 
+    /// <summary>A journal position after every entry whose join has failed halfway. A replay must not skip such an entry.</summary>
+    public long HalfAppliedBefore { get; set; }
+
     /// <summary>Mistakes that a test plants.</summary>
     public ReplicationFault Faults { get; set; }
 

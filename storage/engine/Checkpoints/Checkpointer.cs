@@ -84,9 +84,7 @@ internal sealed class Checkpointer
                 atOnce(() => TakeChanges(inParts: false, cancellation));
             }
 
-            WriteTombstones(_data.Tombstones.Unwritten);
             _state.Clears.WriteRows(_batch);
-            _data.LateDeadlines.Write(_batch);
             state = state with { HasPagedValues = _data.ValuePages.AreInUse, HasMovedValues = _data.ValuePages.HaveMoved };
             state = state with { HasStoredResets = _data.Resets.AreInUse, HasRestampedCounters = _data.Moves.HasRestampedCounters };
             (state with { HasRestamps = _data.Moves.HasRestamps, HasIncomingValues = _data.ValuePages.HadIncoming }).Write(_value);
@@ -96,7 +94,6 @@ internal sealed class Checkpointer
             _data.Moves.Write(_batch);
             Commit();
             _state.Clears.EndCheckpoint();
-            _data.Tombstones.EndCheckpoint();
             _data.Digests.CloseEmptyFiles();
             _data.StoredDeadlines.NoteCheckpoint(_firstDeadline);
             _firstDeadline = Cell.NoDeadline;
@@ -122,6 +119,7 @@ internal sealed class Checkpointer
 
         // In the order of the store, so that the batches of a round do not overlap. What changes again waits for the next round.
         bool[] queued = _data.Partitions.IsQueued;
+        Array.ForEach(_data.Tombstones.FindUnsaved(), partition => queued[partition] = true);
         for (int next = Array.IndexOf(queued, true); next >= 0; next = Array.IndexOf(queued, true, next + 1))
         {
             cancellation.ThrowIfCancellationRequested();
@@ -151,11 +149,15 @@ internal sealed class Checkpointer
     {
         Shard shard = _data.ShardOf(partition);
         TakeAhead(shard, partition);
+        IEnumerable<KeyValuePair<Tombstone, TombstoneChange>> tombstones;
         lock (shard.Lock)
         {
             BeginPurge();
             TakePartition(shard, partition);
+            tombstones = _data.Tombstones.BeginSave(partition);
         }
+
+        WriteTombstones(tombstones);
     }
 
     private void ForEachShard(Action<Shard> action)
@@ -217,15 +219,15 @@ internal sealed class Checkpointer
             SweepProgress.Save(_data.RangeSweeps, partition, name => shard.Find(_data.HashOf(name), name), _batch);
         }
 
-        _data.WriteSlices(partition, _batch, _value, _state.HasCompleteSlices);
+        _data.WriteSlices(partition, _batch, _value, _state.AppliedSequence((long)_store.Watermark));
         _data.Subscriptions?.Save(partition, _batch);
         _data.Partitions.IsQueued[partition] = false;
     }
 
     private void BeginPurge() => _data.Purge.Begin(_batch);
 
-    /// <summary>Writes which records hold tombstones now and which no longer do, behind the records themselves.</summary>
-    private void WriteTombstones(IReadOnlyDictionary<Tombstone, TombstoneChange> changes)
+    /// <summary>Writes which records hold tombstones now and which no longer do.</summary>
+    private void WriteTombstones(IEnumerable<KeyValuePair<Tombstone, TombstoneChange>> changes)
     {
         foreach (((KeyEntry entry, byte[] suffix), TombstoneChange change) in changes)
         {
@@ -238,12 +240,6 @@ internal sealed class Checkpointer
             {
                 TombstoneRow.WriteValue(_value, change.Removed);
                 _batch.Put(_key.Written, _value.Written);
-            }
-
-            // Moved heads must not reach the store before the watermark.
-            if (IsBatchFull && _data.Moves.Partitions.Count == 0)
-            {
-                Commit();
             }
         }
     }
@@ -281,6 +277,7 @@ internal sealed class Checkpointer
     {
         _firstDeadline = Math.Min(_firstDeadline, StoredDeadlines.FirstIn(_batch));
         _data.Objects.Write(_batch);
+        _data.LateDeadlines.Write(_batch);
         _data.Subscriptions?.SaveNodeRows(_batch);
         _data.Resets.Write(_batch);
         long bytes = _batch.ByteCount + ((long)_batch.Count * RowOverheadBytes);
@@ -296,6 +293,7 @@ internal sealed class Checkpointer
         _data.Purge.Done(_data.Shards);
         _data.Subscriptions?.EndBatch(isStored: true);
         _data.Resets.EndBatch(isStored: true);
+        _data.Tombstones.EndSave(_partitions);
         _partitions.Clear();
         _blocks.Confirm();
         foreach (Taken taken in _taken)

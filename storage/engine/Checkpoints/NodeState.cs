@@ -22,8 +22,9 @@ internal sealed class NodeState(
 
     public PendingClears Clears => remembered.Clears;
 
-    /// <summary>See <see cref="Slice.IsComplete"/>. A cluster node cannot skip its own removals, because it replays its peers' additions.</summary>
-    public bool HasCompleteSlices => context.Cluster.IsAlone && !context.IsReplaying;
+    /// <summary>The <see cref="Slice.Sequence"/> of a slice whose shard is locked, or null if it has to keep its own.</summary>
+    /// <param name="watermark">The store's.</param>
+    public ulong? AppliedSequence(long watermark) => context.IsReplaying || context.HalfAppliedBefore > watermark ? null : journal.Sequence;
 
     /// <summary>Takes the state, and the journal position it agrees with.</summary>
     /// <param name="watermark">The position, if it is known; else it is the end.</param>
@@ -40,7 +41,6 @@ internal sealed class NodeState(
             var own = new Dot(context.IsReplaying ? context.Applied.BaseOf(origin) : context.ClosedStamp(), origin);
             long position = watermark ?? journal.End;
             WaitForCalls();
-            data.Tombstones.BeginCheckpoint();
             Clears.BeginCheckpoint();
             var state = new CheckpointState(journal.Identity, origin, hashSeed, IsClosing, remembered.Write(own)) { HasStoredClears = Clears.UsesStore };
             return (state, position);

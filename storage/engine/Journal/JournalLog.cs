@@ -101,6 +101,9 @@ internal sealed class JournalLog : IDisposable
     /// <summary>Position after the last entry.</summary>
     public long End => Volatile.Read(ref _end);
 
+    /// <summary>The sequence number of the last entry.</summary>
+    public ulong Sequence => Volatile.Read(ref _sequence);
+
     /// <summary>The number of the node whose journal it is.</summary>
     public ushort Node { get; set; }
 

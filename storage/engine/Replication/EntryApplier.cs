@@ -183,6 +183,7 @@ internal sealed class EntryApplier(
         catch (StorageException)
         {
             // The vector does not cover the entry, so it is sent again. Its changes so far must not outlive the locks.
+            context.HalfAppliedBefore = journal.End;
             changes.Conclude(_joins.Effects, ChangeCause.Peer, writer: entry.Origin.Node);
             throw;
         }

@@ -306,7 +306,6 @@ internal sealed class TombstoneSweeper(
         }
 
         supplies.Release();
-        data.Tombstones.BeginCheckpoint();
-        data.Tombstones.EndCheckpoint();
+        data.Tombstones.MarkSaved();
     }
 }

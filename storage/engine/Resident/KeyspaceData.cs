@@ -253,11 +253,11 @@ internal sealed class KeyspaceData
     }
 
     /// <summary>Writes the changed slices of a partition; the lock of its shard is held.</summary>
-    public void WriteSlices(ushort partition, WriteBatch batch, RecordWriter row, bool areComplete)
+    public void WriteSlices(ushort partition, WriteBatch batch, RecordWriter row, ulong? sequence)
     {
         foreach ((int space, Slice slice) in Partitions.SlicesOf(partition))
         {
-            slice.IsComplete = areComplete;
+            slice.Sequence = sequence ?? slice.Sequence;
             Count(space, partition, slice);
             if (!slice.IsSaved(row))
             {

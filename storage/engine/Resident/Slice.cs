@@ -6,13 +6,15 @@ namespace Marekvs.Storage.Engine.Resident;
 /// <summary>
 /// The counts and the digest of the keys of one space in one partition: the unit that a flush drops. Guarded by the lock of the
 /// partition's shard. Its row in the store:
-/// <code>keys i64 | keys with deadline i64 | changed through u64 | flags u8 | BucketSums</code>
+/// <code>keys i64 | keys with deadline i64 | changed through u64 | flags u8 | [0 u8 | sequence u64 | 0 u8 | sum u64] | BucketSums</code>
+/// Older programs take the sequence for the sum of bucket 0, so the real sum follows it. Flag 4 is no longer used.
 /// </summary>
 internal sealed class Slice
 {
     private const byte UnsweptFlag = 1;
     private const byte SharesObjectsFlag = 2;
-    private const byte CompleteFlag = 4;
+    private const byte SequenceFlag = 8;
+    private const int FlagsAt = 24;
 
     public long Keys;
     public long KeysWithDeadline;
@@ -27,11 +29,8 @@ internal sealed class Slice
     /// <summary>The same for this node's own writes; not stored.</summary>
     public Stamp WrittenThrough;
 
-    /// <summary>Whether the next row may claim all of this node's writes up to <see cref="ChangedThrough"/>. It may not during a replay.</summary>
-    public bool IsComplete;
-
-    /// <summary>What the row claimed that was read at startup: a replay skips this node's writes up to here.</summary>
-    public Stamp StoredThrough;
+    /// <summary>The last journal entry that its stored keys include, or 0 if unknown. That can be later than the watermark.</summary>
+    public ulong Sequence;
 
     /// <summary>The number of the flush for which it has to be swept, or 0; see <see cref="UnsweptSlices"/>.</summary>
     public int AwaitedFlush;
@@ -55,10 +54,24 @@ internal sealed class Slice
         var slice = new Slice { Keys = reader.ReadInt64(), KeysWithDeadline = reader.ReadInt64(), ChangedThrough = new Stamp(reader.ReadUInt64()) };
         byte flags = reader.ReadByte();
         (slice.AwaitedFlush, slice.SharesObjects) = (flags & UnsweptFlag, (flags & SharesObjectsFlag) != 0);
-        slice.StoredThrough = (flags & CompleteFlag) != 0 && slice.ChangedThrough != Stamp.Latest ? slice.ChangedThrough : Stamp.Zero;
+        if ((flags & SequenceFlag) != 0)
+        {
+            reader.ReadByte();
+            slice.Sequence = reader.ReadUInt64();
+        }
+
         slice.Digest = digest;
         slice.Digest.Read(ref reader);
         return slice;
+    }
+
+    /// <summary>Makes a row valid beside another journal.</summary>
+    public static void ClearSequence(Span<byte> row)
+    {
+        if (row.Length > FlagsAt)
+        {
+            row[FlagsAt] &= unchecked((byte)~SequenceFlag);
+        }
     }
 
     /// <summary>Adds the keys of another.</summary>
@@ -68,7 +81,7 @@ internal sealed class Slice
         KeysWithDeadline += other.KeysWithDeadline;
         ChangedThrough = Stamp.Max(ChangedThrough, other.ChangedThrough);
         WrittenThrough = ChangedThrough;
-        StoredThrough = other.StoredThrough;
+        Sequence = other.Sequence;
         AwaitedFlush = Math.Max(AwaitedFlush, other.AwaitedFlush);
         SharesObjects |= other.SharesObjects;
         Digest.Toggle(other.Digest);
@@ -82,6 +95,14 @@ internal sealed class Slice
     public void Write(RecordWriter row, bool changedOnly = false)
     {
         _savedHeader = WriteHeader(row);
+        if (Sequence > 0)
+        {
+            row.At(FlagsAt, 1)[0] |= SequenceFlag;
+            row.WriteByte(0);
+            row.WriteUInt64(Sequence);
+            Digest.WriteFirst(row);
+        }
+
         Digest.Write(row, changedOnly);
     }
 
@@ -92,7 +113,7 @@ internal sealed class Slice
         row.WriteInt64(Keys);
         row.WriteInt64(KeysWithDeadline);
         row.WriteUInt64(ChangedThrough.Value);
-        row.WriteByte((byte)((AwaitedFlush > 0 ? UnsweptFlag : 0) | (SharesObjects ? SharesObjectsFlag : 0) | (IsComplete ? CompleteFlag : 0)));
+        row.WriteByte((byte)((AwaitedFlush > 0 ? UnsweptFlag : 0) | (SharesObjects ? SharesObjectsFlag : 0)));
         return XxHash3.HashToUInt64(row.Written);
     }
 }

@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Marekvs.Abstractions.Crdt;
 
 namespace Marekvs.Storage.Engine.Resident;
@@ -11,36 +12,23 @@ namespace Marekvs.Storage.Engine.Resident;
 /// when a tombstone comes and deleted when it goes. While a node is away there may be millions.</remarks>
 internal sealed class TombstoneTable
 {
-    /// <summary>A short row takes about a quarter of a tombstone's memory.</summary>
-    private const int RowsPerWeight = 4;
-
     private readonly Lock _lock = new();
     private readonly SortedDictionary<ushort, HashSet<Tombstone>> _records = [];
     private readonly Dictionary<KeyEntry, int> _countsByKey = [];
     private readonly Queue<Tombstone> _turns = [];
-
-    /// <summary>What came or went since the last checkpoint, and not both.</summary>
-    private readonly Dictionary<Tombstone, TombstoneChange> _changed = [];
-
-    /// <summary>The changes that a checkpoint has taken and the store may lack.</summary>
-    private readonly Dictionary<Tombstone, TombstoneChange> _unwritten = [];
+    private readonly Dictionary<ushort, TombstoneChanges> _changes = [];
 
     private int _count;
     private long _weight;
-
-    // What the long names in the changes weigh.
-    private long _changedNameWeight;
+    private long _unsavedCount;
 
     public int Count => Volatile.Read(ref _count);
 
     /// <summary>The sum of <see cref="Tombstone.Weight"/>.</summary>
     public long Weight => Volatile.Read(ref _weight);
 
-    /// <summary>What the checkpoint under way has to write.</summary>
-    public IReadOnlyDictionary<Tombstone, TombstoneChange> Unwritten => _unwritten;
-
-    /// <summary>About how many rows wait for the next checkpoint. One with a long name counts as several.</summary>
-    public long UnsavedCount => _changed.Count + (RowsPerWeight * _changedNameWeight);
+    /// <summary>The sum of <see cref="TombstoneChanges.Rows"/>.</summary>
+    public long UnsavedCount => Volatile.Read(ref _unsavedCount);
 
     /// <summary>Adds a record, which keeps its key in memory. The lock of its shard is held.</summary>
     /// <param name="record">The record.</param>
@@ -49,21 +37,21 @@ internal sealed class TombstoneTable
     {
         lock (_lock)
         {
-            if (hasRow)
-            {
-                _changed[record] = default;
-            }
-
             if (!_records.TryGetValue(record.Entry.Partition, out HashSet<Tombstone>? records))
             {
                 _records.Add(record.Entry.Partition, records = []);
             }
 
-            if (!records.TryGetValue(record, out Tombstone known))
+            bool isListed = records.TryGetValue(record, out Tombstone known);
+            if (hasRow || !isListed)
+            {
+                _unsavedCount += ChangesOf(record).List(record, hasRow);
+            }
+
+            if (!isListed)
             {
                 _count++;
                 _weight += record.Weight;
-                _changed[record] = new TombstoneChange(IsNew: !_changed.ContainsKey(record));
             }
             else if (ReferenceEquals(known.Entry, record.Entry))
             {
@@ -115,11 +103,7 @@ internal sealed class TombstoneTable
                 _turns.Clear();
             }
 
-            if (!(_changed.Remove(record, out TombstoneChange change) && change.IsNew))
-            {
-                NoteUnlisted(record, new TombstoneChange(IsDeleted: true));
-            }
-
+            _unsavedCount += ChangesOf(record).Delete(record);
             Pin(record.Entry, -1);
         }
     }
@@ -137,8 +121,8 @@ internal sealed class TombstoneTable
         {
             return
             [
-                .. _changed.Concat(_unwritten)
-                    .Where(one => one.Value.Removed != Stamp.Zero && (partition is null || partition == one.Key.Entry.Partition))
+                .. _changes.Where(one => one.Key == (partition ?? one.Key)).SelectMany(static one => one.Value.All)
+                    .Where(static one => one.Value.Removed != Stamp.Zero)
                     .Select(static one => (one.Key, one.Value.Removed)),
             ];
         }
@@ -216,29 +200,52 @@ internal sealed class TombstoneTable
         }
     }
 
-    /// <summary>A checkpoint begins: what has changed up to now is to be in it.</summary>
-    public void BeginCheckpoint()
+    /// <summary>The partitions that have rows to write.</summary>
+    public ushort[] FindUnsaved()
     {
         lock (_lock)
         {
-            foreach ((Tombstone record, TombstoneChange change) in _changed)
-            {
-                _unwritten[record] = change;
-            }
-
-            _changed.Clear();
-            _changed.TrimExcess();
-            _changedNameWeight = 0;
+            return [.. _changes.Keys];
         }
     }
 
-    /// <summary>The store has what was untold. After a checkpoint that failed, the next one tells it.</summary>
-    public void EndCheckpoint()
+    /// <summary>Takes the changes of a partition for a batch; the lock of its shard is held. If the batch fails, the next one gets them too.</summary>
+    public IEnumerable<KeyValuePair<Tombstone, TombstoneChange>> BeginSave(ushort partition)
     {
         lock (_lock)
         {
-            _unwritten.Clear();
-            _unwritten.TrimExcess();
+            if (!_changes.TryGetValue(partition, out TombstoneChanges? changes))
+            {
+                return [];
+            }
+
+            _unsavedCount -= changes.Rows;
+            return changes.BeginSave();
+        }
+    }
+
+    /// <summary>The store has what was taken of these partitions.</summary>
+    public void EndSave(List<ushort> partitions)
+    {
+        lock (_lock)
+        {
+            foreach (ushort partition in partitions)
+            {
+                if (_changes.TryGetValue(partition, out TombstoneChanges? changes) && changes.EndSave())
+                {
+                    _changes.Remove(partition);
+                }
+            }
+        }
+    }
+
+    /// <summary>All records so far were read from their rows.</summary>
+    public void MarkSaved()
+    {
+        lock (_lock)
+        {
+            _changes.Clear();
+            _unsavedCount = 0;
         }
     }
 
@@ -256,15 +263,12 @@ internal sealed class TombstoneTable
         lock (_lock)
         {
             Remove(Find(record) ?? record);
-            NoteUnlisted(record, change);
+            _unsavedCount += ChangesOf(record).Unlist(record, change);
         }
     }
 
-    private void NoteUnlisted(Tombstone record, TombstoneChange change)
-    {
-        _changed[record] = change;
-        _changedNameWeight += record.Weight - 1;
-    }
+    private TombstoneChanges ChangesOf(Tombstone record) =>
+        CollectionsMarshal.GetValueRefOrAddDefault(_changes, record.Entry.Partition, out _) ??= new TombstoneChanges();
 
     /// <summary>Whether a record is still one of these; not when its key was dropped and has come again.</summary>
     private bool IsKnown(Tombstone record) => ReferenceEquals(Find(record)?.Entry, record.Entry);
@@ -273,12 +277,6 @@ internal sealed class TombstoneTable
         _records.TryGetValue(record.Entry.Partition, out HashSet<Tombstone>? records) &&
         records.TryGetValue(record, out Tombstone known) ? known : null;
 }
-
-/// <summary>What a checkpoint has to do with a <see cref="TombstoneRow"/>.</summary>
-/// <param name="Removed">See <see cref="TombstoneRow.Removed"/>.</param>
-/// <param name="IsNew">Whether it has been listed since the last checkpoint, so that there is no row to delete.</param>
-/// <param name="IsDeleted">Whether the row goes.</param>
-internal readonly record struct TombstoneChange(Stamp Removed = default, bool IsNew = false, bool IsDeleted = false);
 
 /// <summary>A record that holds what no reader sees.</summary>
 /// <param name="Entry">Its key.</param>

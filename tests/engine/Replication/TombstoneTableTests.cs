@@ -38,8 +38,7 @@ public sealed class TombstoneTableTests
 
         runner.Run("BAG.PUT bag more v");
         runner.Run("BAG.FINISH bag more");
-        runner.Keyspace.Data.Tombstones.BeginCheckpoint();
-        Assert.HasCount(1, runner.Keyspace.Data.Tombstones.Unwritten);
+        Assert.AreEqual(1, runner.Keyspace.Data.Tombstones.UnsavedCount);
     }
 
     [TestMethod]
