@@ -101,6 +101,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
             RangeSweeps = new RangeSweeps { Threshold = options.RangeTombstoneElements, QuietMilliseconds = options.CounterTrimQuietMilliseconds },
             Room = options.Room,
             PagesEagerly = options.PagesEagerly,
+            CommitsEachPartition = options.CommitsEachPartition,
             LargeKeys = new LargeKeyLimits(options.LargeKeyRecords, options.SentWholeBytes) { SplitsEveryEntry = options.SplitsEveryEntry },
             Kinds = new KindsInUse(types, options.RecordKindsFile, isNew: state is null, logger),
         };
@@ -192,7 +193,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         var pace = new CheckpointPace(
             options.CheckpointInterval, options.CheckpointIntervalUnderLoad, options.CheckpointBytes, options.SegmentBytes,
             options.RunsInline);
-        _rounds = new CheckpointRounds(_data, store, journal, pace, time, _state, _waits.Memory, () => RetainedFrom);
+        _rounds = new CheckpointRounds(_data, store, journal, pace, time, _state, _tombstones, _waits.Memory, () => RetainedFrom);
         Backup = new KeyspaceBackup(store, journal, _rounds, locks, _sliced.Commits);
         Snapshots = new PartitionSnapshots(_context, store, journal, _rounds, _sliced.Commits, _exchange);
         _archive = options.IsArchived ? new JournalArchive(_context, journal, options.JournalDirectory) : null;

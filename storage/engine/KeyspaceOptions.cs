@@ -110,6 +110,9 @@ public sealed class KeyspaceOptions
     /// <inheritdoc cref="Resident.KeyspaceData.PagesEagerly"/>
     internal bool PagesEagerly { get; init; }
 
+    /// <inheritdoc cref="Resident.KeyspaceData.CommitsEachPartition"/>
+    internal bool CommitsEachPartition { get; init; }
+
     /// <summary>The partitions that may have keys. A simulation in which they move takes few.</summary>
     internal Abstractions.Cluster.PartitionSet Partitions { get; init; } = Abstractions.Cluster.PartitionSet.All;
 

@@ -13,6 +13,7 @@ namespace Marekvs.Storage.Engine.Checkpoints;
 /// <param name="pace">How often.</param>
 /// <param name="time">The clock.</param>
 /// <param name="state">What the node says of itself.</param>
+/// <param name="tombstones">What records hold that no reader sees.</param>
 /// <param name="waits">Writes that wait for a checkpoint.</param>
 /// <param name="retainedFrom">From where on peers need the journal.</param>
 internal sealed class CheckpointRounds(
@@ -22,6 +23,7 @@ internal sealed class CheckpointRounds(
     CheckpointPace pace,
     TimeProvider time,
     NodeState state,
+    Tombstones tombstones,
     MemoryWaits waits,
     Func<long> retainedFrom) : IDisposable
 {
@@ -54,7 +56,7 @@ internal sealed class CheckpointRounds(
     /// <summary>Deletes within this time share one compaction.</summary>
     private static readonly TimeSpan ReclaimInterval = TimeSpan.FromSeconds(20);
 
-    private readonly Checkpointer _checkpointer = new(data, journal, store, state);
+    private readonly Checkpointer _checkpointer = new(data, journal, store, state, new CallEffects(data, tombstones));
     private readonly SemaphoreSlim _gate = new(1, 1);
     private readonly CancellationTokenSource _giveUp = new();
     private readonly TaskCompletionSource _storeFailed = new(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -1,6 +1,7 @@
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Storage;
+using Marekvs.Storage.Engine.Execution;
 using Marekvs.Storage.Engine.Journal;
 using Marekvs.Storage.Engine.Resident;
 
@@ -32,6 +33,7 @@ internal sealed class Checkpointer
     private readonly JournalLog _journal;
     private readonly IStore _store;
     private readonly NodeState _state;
+    private readonly CallEffects _effects;
     private readonly WriteBatch _batch = new();
     private readonly KeyRows _rows;
     private readonly CollectionWriter _collections;
@@ -49,9 +51,9 @@ internal sealed class Checkpointer
     // The memory of the largest recent batch.
     private long _peakBatchBytes;
 
-    public Checkpointer(KeyspaceData data, JournalLog journal, IStore store, NodeState state)
+    public Checkpointer(KeyspaceData data, JournalLog journal, IStore store, NodeState state, CallEffects effects)
     {
-        (_data, _journal, _store, _state) = (data, journal, store, state);
+        (_data, _journal, _store, _state, _effects) = (data, journal, store, state, effects);
         _rows = new KeyRows(data.Types, data.PagesEagerly ? 0 : data.ResidentElementsMax, _batch);
         _blocks = new BlockWriter(_rows);
         _resets = new ResetSweeper(data, _batch);
@@ -61,7 +63,7 @@ internal sealed class Checkpointer
     /// <summary>How much the store is given at once.</summary>
     public long BatchBytes => Math.Max(Limits.BatchBytes, Math.Min(_store.BatchBytes, _data.Memory.BytesMax / BatchShare));
 
-    private bool IsBatchFull => _batch.ByteCount >= BatchBytes || _batch.Count >= _data.Memory.BatchRows;
+    private bool IsBatchFull => _batch.ByteCount >= BatchBytes || _batch.Count >= _data.Memory.BatchRows || _data.CommitsEachPartition;
 
     /// <summary>One round. Only one runs at a time.</summary>
     /// <param name="state">What the node says of itself, taken before <paramref name="watermark"/>.</param>
@@ -208,7 +210,14 @@ internal sealed class Checkpointer
 
         foreach (KeyEntry entry in _dirty)
         {
-            Take(shard, entry);
+            if (entry is { Doubt: not null, Elements: not null })
+            {
+                TakeDoubted(shard, entry);
+            }
+            else
+            {
+                Take(shard, entry);
+            }
         }
 
         _dirty.Clear();
@@ -243,6 +252,8 @@ internal sealed class Checkpointer
             }
         }
     }
+
+    private void TakeDoubted(Shard shard, KeyEntry entry) => HiddenElements.Show(entry, _effects, () => Take(shard, entry));
 
     private void Take(Shard shard, KeyEntry entry)
     {

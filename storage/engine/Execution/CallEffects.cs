@@ -792,7 +792,8 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
         }
     }
 
-    private static void WriteIndexEntry(
+    /// <summary>Writes the suffix of an element's index entry; nothing if it is not visible.</summary>
+    public static void WriteIndexEntry(
         RecordWriter writer, RecordKind kind, ReadOnlySpan<byte> suffix, in RecordState state)
     {
         writer.Clear();

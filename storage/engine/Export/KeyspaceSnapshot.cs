@@ -7,6 +7,7 @@ using Marekvs.Abstractions.Records;
 using Marekvs.Abstractions.Storage;
 using Marekvs.Storage.Engine.Causality;
 using Marekvs.Storage.Engine.Export;
+using Marekvs.Storage.Engine.Execution;
 using Marekvs.Storage.Engine.Resident;
 
 namespace Marekvs.Storage.Engine;
@@ -23,7 +24,7 @@ public sealed class KeyspaceSnapshot : IDataSnapshot
     private readonly int[] _spaces;
     private readonly PartitionSet _partitions;
     private readonly (long Keys, long KeysWithDeadline)[] _sizes;
-    private readonly Dictionary<byte[], CellEnding> _doubts = new(BytesComparer.Instance);
+    private readonly Dictionary<byte[], SnapshotDoubt> _doubts = new(BytesComparer.Instance);
     private readonly Dictionary<string, long> _leftOut = [];
     private SnapshotTable? _heads;
     private SnapshotTable? _elements;
@@ -43,9 +44,9 @@ public sealed class KeyspaceSnapshot : IDataSnapshot
         _sizes = partitions.IsAll ? Array.ConvertAll(_spaces, space => context.Presence.Count(data, space)) : [];
         foreach ((KeyEntry entry, _) in data.Tombstones.All())
         {
-            if (entry is { HasDoubtedDeadline: true, IsDropped: false })
+            if (entry is { Doubt: { } ending, IsDropped: false } && !_doubts.ContainsKey(entry.Name))
             {
-                _doubts[entry.Name] = entry.Doubt!;
+                _doubts[entry.Name] = new SnapshotDoubt(ending, HiddenElements.Overrides(entry, _types));
             }
         }
     }
@@ -178,7 +179,7 @@ public sealed class KeyspaceSnapshot : IDataSnapshot
     /// <summary>The paged value that readers of a key see, or the default.</summary>
     private StoredValue FindShown(byte[] name, in HeadRow head, StoredValue[] stored)
     {
-        Dot shown = ValueOf(head).Hiding(_doubts.GetValueOrDefault(name)).Dot;
+        Dot shown = ValueOf(head).Hiding(_doubts.GetValueOrDefault(name)?.Ending).Dot;
         return Array.Find(stored, value => value.Dot == shown);
     }
 

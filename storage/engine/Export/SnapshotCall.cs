@@ -16,7 +16,7 @@ internal sealed class SnapshotCall(KeyTypeCatalog types, SnapshotRecords records
     private KeyType? _collection;
     private RecordState _value;
     private long _collectionDeadline;
-    private CellEnding? _doubt;
+    private SnapshotDoubt? _doubt;
 
     /// <summary>The key's <see cref="Abstractions.Records.StoredName"/>.</summary>
     public ReadOnlySpan<byte> Name => _name;
@@ -32,8 +32,8 @@ internal sealed class SnapshotCall(KeyTypeCatalog types, SnapshotRecords records
 
     /// <summary>The rows of another key follow.</summary>
     /// <param name="name">Its stored name.</param>
-    /// <param name="doubt">See <see cref="KeyEntry.Doubt"/>, which the store does not know.</param>
-    public void Begin(byte[] name, CellEnding? doubt)
+    /// <param name="doubt">Its doubted deadline, if it has one.</param>
+    public void Begin(byte[] name, SnapshotDoubt? doubt)
     {
         (_name, _doubt, _collection, _value, _collectionDeadline) = (name, doubt, null, default, Cell.NoDeadline);
         records.Clear();
@@ -47,7 +47,11 @@ internal sealed class SnapshotCall(KeyTypeCatalog types, SnapshotRecords records
             return;
         }
 
-        state = _doubt is not null && types.CanHide(tag) ? state.Hiding(_doubt) : state;
+        if (_doubt is not null)
+        {
+            state = tag == types.Single?.Kind.Tag ? state.Hiding(_doubt.Ending) : _doubt.Overrides.GetValueOrDefault(suffix.ToArray(), state);
+        }
+
         if (tag == StorageKeys.RegisterTag)
         {
             _collectionDeadline = state.Deadline;
@@ -68,7 +72,7 @@ internal sealed class SnapshotCall(KeyTypeCatalog types, SnapshotRecords records
     public override long DeadlineOf(Key key)
     {
         long given = _value.IsVisible ? _value.Deadline : _collectionDeadline;
-        return given == _doubt?.Deadline ? Cell.NoDeadline : given;
+        return given == _doubt?.Ending.Deadline ? Cell.NoDeadline : given;
     }
 
     public override long Count(Key key, KeyType type) => type.IsSingle ? (_value.IsVisible ? 1 : 0) : CountOf(key, type.Kind);
@@ -160,3 +164,8 @@ internal sealed class SnapshotCall(KeyTypeCatalog types, SnapshotRecords records
         }
     }
 }
+
+/// <summary>A <see cref="KeyEntry.Doubt"/>, which the store does not know.</summary>
+/// <param name="Ending">The deadline.</param>
+/// <param name="Overrides">See <see cref="HiddenElements.Overrides"/>.</param>
+internal sealed record SnapshotDoubt(CellEnding Ending, Dictionary<byte[], RecordState> Overrides);

@@ -130,6 +130,9 @@ internal sealed class KeyspaceData
     /// <summary>Whether checkpoints bundle nothing and every collection is loaded as paged, so that tests with little data meet promotions.</summary>
     public bool PagesEagerly { get; init; }
 
+    /// <summary>Whether a checkpoint has a batch for each partition, so that tests with few keys can interrupt it.</summary>
+    public bool CommitsEachPartition { get; init; }
+
     /// <summary>Whether elements are too many, or too large together, to be read or kept as a whole.</summary>
     public bool NeedsPaging(long elements, long bytes) =>
         elements > ResidentElementsMax || bytes > Math.Max(Limits.ResidentCollectionBytesMax, 256L * ResidentElementsMax);

@@ -269,7 +269,7 @@ internal sealed class MemoryBound(KeyspaceData data, long bytesMax)
         bool leads = true;
         for (int i = 0; i < steps && leads && shard.ResidentBytes > limit; i++)
         {
-            leads = elements.Trim(!entry.IsDirty, shard.ResidentBytes > limit + (limit / 16), data.Runs);
+            leads = elements.Trim(entry is { IsDirty: false, Doubt: null }, shard.ResidentBytes > limit + (limit / 16), data.Runs);
             shard.Account(entry);
         }
     }

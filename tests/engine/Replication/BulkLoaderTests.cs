@@ -313,12 +313,19 @@ public sealed class BulkLoaderTests : IAsyncDisposable
         using IStoreScan scan = runner.Store.Scan([StorageKeys.Heads], [StorageKeys.TombstoneSpace]);
         while (scan.MoveNext())
         {
-            // Without the timestamp bound of a slice, which is the local clock.
-            byte[] value = scan.Key[0] == StorageKeys.Slices ? [.. scan.Value[..16], .. scan.Value[24..]] : [.. scan.Value];
-            rows.Add($"{Convert.ToHexString(scan.Key)} {Convert.ToHexString(value)}");
+            rows.Add($"{Convert.ToHexString(scan.Key)} {Convert.ToHexString(scan.Key[0] == StorageKeys.Slices ? Comparable(scan.Value) : scan.Value)}");
         }
 
         return string.Join('\n', rows);
+    }
+
+    /// <summary>A slice row without what depends on the node's clock and journal.</summary>
+    private static ReadOnlySpan<byte> Comparable(ReadOnlySpan<byte> row)
+    {
+        (Slice slice, var writer) = (Slice.Read(row), new RecordWriter());
+        (slice.ChangedThrough, slice.Sequence) = (Stamp.Zero, 0);
+        slice.Write(writer);
+        return writer.Written;
     }
 
     /// <param name="lines">Commands of the donor; a third word that is the last, and a number, stands for so many pairs.</param>

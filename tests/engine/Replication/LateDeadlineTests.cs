@@ -1,3 +1,6 @@
+using System.Text;
+using Marekvs.Abstractions.Rdb;
+using Marekvs.Storage.Engine.Export;
 using Marekvs.Testing;
 
 namespace Marekvs.Storage.Engine.Tests.Replication;
@@ -34,6 +37,49 @@ public sealed class LateDeadlineTests
         await sites.A.Keyspace.TickAsync();
         Expect(sites.A, "after");
         Assert.AreEqual(":-1\r\n", sites.A.Run("PTTL bag"));
+    }
+
+    /// <summary>After the restart it is paged, and so shown whole until the deadline is final.</summary>
+    [TestMethod]
+    [DataRow(false)]
+    [DataRow(true)]
+    public async Task HiddenMembers_OfALargeSortedSet_KeepCountAndIndexThroughARestart(bool isCancelled)
+    {
+        await using Sites sites = await HideMembersAsync();
+        await RestartAsync(sites.A);
+
+        if (isCancelled)
+        {
+            Sites.Pull(sites.A, sites.C);
+        }
+
+        sites.A.Cluster.StableThrough = static (_, now) => now;
+        await sites.A.Keyspace.TickAsync();
+
+        string[] expected = [.. Enumerable.Range(isCancelled ? 0 : 30, isCancelled ? 60 : 30).Select(static i => $"m{i}")];
+        Assert.AreEqual($":{expected.Length}\r\n", sites.A.Run("ZCARD z"));
+        Assert.AreEqual(Resp.Bulks(expected), sites.A.Run("ZRANGE z 0 -1"));
+    }
+
+    [TestMethod]
+    [DataRow(false)]
+    [DataRow(true)]
+    public async Task Export_OfASortedSetWithADoubtedDeadline_HasWhatClientsSee(bool isPaged)
+    {
+        await using Sites sites = await HideMembersAsync();
+        await (isPaged ? RestartAsync(sites.A) : Task.CompletedTask);
+        using var file = new MemoryStream();
+        var writer = new RdbFileWriter(file, isForValkey: false);
+
+        using (KeyspaceSnapshot snapshot = sites.A.Keyspace.Export.TakeSnapshot(atMoment: null, CancellationToken.None)!)
+        {
+            snapshot.WriteTo(writer, sites.A.Keyspace.Data.Scratch!.Create, CancellationToken.None);
+        }
+
+        writer.End();
+        string dump = sites.A.Run("DUMP z");
+        Assert.AreEqual(isPaged ? ":60\r\n" : ":30\r\n", sites.A.Run("ZCARD z"));
+        Assert.Contains(dump[(dump.IndexOf('\n', StringComparison.Ordinal) + 2)..^12], Encoding.Latin1.GetString(file.ToArray()));
     }
 
     /// <summary>The store has what is hidden, and does not count its key. A count that is too small hides other keys of the
@@ -185,6 +231,23 @@ public sealed class LateDeadlineTests
             await RestartAsync(sites.A);
         }
 
+        return sites;
+    }
+
+    /// <summary>A has 30 members from before a late deadline, and 30 from after it. C has cancelled it.</summary>
+    private static async Task<Sites> HideMembersAsync()
+    {
+        var sites = new Sites(3, new RunnerSettings(ResidentElementsMax: 16));
+        sites.A.Run("ZADD z " + string.Join(' ', Enumerable.Range(0, 30).Select(static i => $"{i} m{i}")));
+        sites.PullAll();
+        sites.B.Run("PEXPIRE z 100");
+        Sites.Pull(sites.C, sites.B);
+        sites.C.Run("PERSIST z");
+        Array.ForEach(sites.All, site => site.Advance(200));
+        sites.A.Run("ZADD z " + string.Join(' ', Enumerable.Range(30, 30).Select(static i => $"{i} m{i}")));
+        Sites.Pull(sites.A, sites.B);
+        await sites.A.Keyspace.CheckpointAsync();
+        Assert.AreEqual(":30\r\n", sites.A.Run("ZCARD z"));
         return sites;
     }
 
