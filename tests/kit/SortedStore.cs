@@ -82,6 +82,9 @@ public sealed class SortedStore : IStore
     /// <summary>Whether commits fail: a full disk.</summary>
     public bool FailsCommits { get; set; }
 
+    /// <summary>Chooses single commits that fail.</summary>
+    public Predicate<WriteBatch>? RefusesBatch { get; set; }
+
     /// <summary>What reading throws.</summary>
     public Exception? ReadFailure { get; set; }
 
@@ -159,7 +162,7 @@ public sealed class SortedStore : IStore
         IsHoldingCommit = !_commits.IsSet;
         _commits.Wait();
         IsHoldingCommit = false;
-        if (FailsCommits)
+        if (FailsCommits || RefusesBatch?.Invoke(batch) == true)
         {
             throw new StorageException("the store takes nothing");
         }

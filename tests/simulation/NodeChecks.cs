@@ -112,6 +112,11 @@ internal static class NodeChecks
             yield return $"{node} {key}: {Describe(entry.Value)}";
         }
 
+        if (entry.Elements is { Register.IsEmpty: false } elements)
+        {
+            yield return $"{node} {key} TTL: {Describe(elements.Register)}";
+        }
+
         for (ElementTree.Position at = entry.Elements?.Tree.First() ?? default; at.IsValid; at = at.Next())
         {
             yield return $"{node} {key} {Convert.ToHexString(at.Suffix)}: {Describe(at.State)}";

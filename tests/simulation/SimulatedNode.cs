@@ -134,6 +134,7 @@ internal sealed class SimulatedNode : IDisposable
             RetainBytes = _options.RetainBytes,
             ResidentElementsMax = _options.IsCold && !_options.PromotesCollections ? 1 : 4096,
             PagesEagerly = _options.IsCold && _options.PromotesCollections,
+            CommitsEachPartition = _options.InterruptsCheckpoints,
             ScrubRecordsPerSecond = _options.ScrubRecords,
             ScrubInterval = TimeSpan.FromSeconds(3),
             CheckpointInterval = TimeSpan.FromMilliseconds(_options.CheckpointMilliseconds),
@@ -264,6 +265,11 @@ internal sealed class SimulatedNode : IDisposable
     /// <param name="losesTail">Whether the machine lost power: what was not synced is gone.</param>
     public void Crash(bool losesTail)
     {
+        if (_options.InterruptsCheckpoints && Keyspace.Statistics.JournalEntries % 3 > 0)
+        {
+            InterruptCheckpoint();
+        }
+
         long synced = Keyspace.Statistics.JournalBytes - Keyspace.Statistics.UnsyncedBytes;
         TemporaryDirectory directory = CopyJournal(losesTail ? synced : long.MaxValue);
         SortedStore store = _store.Clone();
@@ -418,6 +424,15 @@ internal sealed class SimulatedNode : IDisposable
             1,
             [.. nodes.Select(n => new ClusterMember(new Origin(n, 1), n == Number, n == Number ? own : MemberState.Active))],
             nodes.Length, owners, owners);
+    }
+
+    /// <summary>Stores some partitions, or all, but not the watermark.</summary>
+    private void InterruptCheckpoint()
+    {
+        long entries = Keyspace.Statistics.JournalEntries;
+        long batches = entries % 2 == 0 ? entries % 7 : long.MaxValue;
+        _store.RefusesBatch = batch => batch.Watermark is not null || batches-- <= 0;
+        Assert.ThrowsExactly<StorageException>(() => Keyspace.CheckpointAsync().GetAwaiter().GetResult());
     }
 
     private void Close()

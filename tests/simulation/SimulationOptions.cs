@@ -85,6 +85,9 @@ internal sealed record SimulationOptions
     /// <summary>Whether stores refuse all writes for a while, as on a full disk.</summary>
     public bool FailsCheckpoints { get; init; }
 
+    /// <summary>Whether most crashes interrupt a checkpoint.</summary>
+    public bool InterruptsCheckpoints { get; init; }
+
     public ReplicationOptions Replication { get; init; } = new();
 
     /// <summary>Records whose digests are checked in a second; enough for some rounds in most runs.</summary>

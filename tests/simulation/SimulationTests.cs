@@ -45,6 +45,8 @@ public sealed class SimulationTests
         ["stored-deletes"] = static seed => (seed % 2 == 0 ? SimulationOptions.WithNewcomers(seed) : SimulationOptions.From(seed)) with { PendingDeleteBytesMax = 0 },
         ["failing-checkpoints"] = static seed =>
             (seed % 2 == 0 ? SimulationOptions.WithNewcomers(seed) with { PendingDeleteBytesMax = 0 } : SimulationOptions.From(seed)) with { FailsCheckpoints = true },
+        ["interrupted-checkpoints"] = static seed =>
+            (seed % 2 == 0 ? SimulationOptions.WithNewcomers(seed) : SimulationOptions.From(seed)) with { InterruptsCheckpoints = true },
         ["renames"] = static seed => SimulationOptions.From(seed) with { Families = Workload.Renames, LargeKeyRecords = 1, RangeTombstoneElements = 2 },
         ["trims"] = static seed => SimulationOptions.From(seed) with { Families = Workload.Trims, RangeTombstoneElements = 1 },
         ["sliced-trims"] = static seed => SimulationOptions.From(seed) with { Families = Workload.Trims, LargeKeyRecords = 1 },
@@ -123,6 +125,9 @@ public sealed class SimulationTests
     /// <summary>In seed 52, repair brings a delete while others are on disk.</summary>
     [TestMethod]
     public void FailingCheckpoints_ManySeeds_ConvergeAndLoseNothing() => RunMany((52, 51 + StreamSeeds), "failing-checkpoints");
+
+    [TestMethod]
+    public void InterruptedCheckpoints_ManySeeds_ConvergeAndLoseNothing() => RunMany((1, StreamSeeds), "interrupted-checkpoints");
 
     [TestMethod]
     public void Streams_WhereNothingIsCompared_BringEverything() => RunMany((1, StreamSeeds), "streams");
