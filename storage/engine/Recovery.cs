@@ -1,6 +1,5 @@
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Crdt;
-using Marekvs.Abstractions.Records;
 using Marekvs.Abstractions.Storage;
 using Marekvs.Storage.Engine.Causality;
 using Marekvs.Storage.Engine.Execution;

@@ -6,8 +6,8 @@ using Marekvs.Abstractions.Rdb;
 using Marekvs.Abstractions.Records;
 using Marekvs.Abstractions.Storage;
 using Marekvs.Storage.Engine.Causality;
-using Marekvs.Storage.Engine.Export;
 using Marekvs.Storage.Engine.Execution;
+using Marekvs.Storage.Engine.Export;
 using Marekvs.Storage.Engine.Resident;
 
 namespace Marekvs.Storage.Engine;

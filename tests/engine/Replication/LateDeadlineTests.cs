@@ -1,6 +1,5 @@
 using System.Text;
 using Marekvs.Abstractions.Rdb;
-using Marekvs.Storage.Engine.Export;
 using Marekvs.Testing;
 
 namespace Marekvs.Storage.Engine.Tests.Replication;
