@@ -138,12 +138,20 @@ internal sealed class FlushSweeper(
         }
     }
 
+    private bool IsStale(KeyEntry entry)
+    {
+        lock (data.ShardOf(entry.Partition).Lock)
+        {
+            return data.Unswept.IsStale(entry);
+        }
+    }
+
     /// <summary>Handles one batch of a key.</summary>
     /// <returns>Whether there is more to do.</returns>
     private bool Step(KeySweep sweep)
     {
         KeyEntry entry = sweep.Entry;
-        using var rows = new PreloadedRange(data, reader, entry, sweep.From ?? [], BatchBytes);
+        using PreloadedRange rows = IsStale(entry) ? new PreloadedRange(data, reader, entry, sweep.From ?? [], BatchBytes) : default;
         lock (data.ShardOf(entry.Partition).Lock)
         {
             if (!data.Unswept.IsStale(entry))

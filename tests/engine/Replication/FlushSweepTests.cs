@@ -74,6 +74,28 @@ public sealed class FlushSweepTests
     }
 
     [TestMethod]
+    public async Task PeersWrite_ToASweptKeyOfAnUnsweptSlice_DoesNotScanTheKey()
+    {
+        await using var sites = new Sites(2, new RunnerSettings(ResidentElementsMax: 16));
+        sites.A.Run("SET {p}old v");
+        sites.PullAll();
+        Array.ForEach([.. Enumerable.Range(0, 200)], i => sites.B.Run($"BAG.PUT {{p}}bag e{i} v"));
+        sites.A.Run("FLUSHDB");
+        Sites.Pull(sites.B, sites.A);
+        await sites.B.Keyspace.ReloadAsync();
+        Assert.AreEqual(":200\r\n", sites.B.Run("BAG.COUNT {p}bag"));
+        var store = (SortedStore)sites.B.Store;
+        long before = store.RowsRead;
+
+        sites.A.Run("BAG.PUT {p}bag new v");
+        Sites.Pull(sites.B, sites.A);
+
+        Assert.IsFalse(sites.B.Keyspace.Data.Unswept.IsEmpty);
+        Assert.IsLessThan(5, store.RowsRead - before);
+        Assert.AreEqual(":201\r\n", sites.B.Run("BAG.COUNT {p}bag"));
+    }
+
+    [TestMethod]
     public async Task Repair_FromAnUnsweptNode_BringsOnlySurvivors()
     {
         await using Sites sites = await FlushAsync();
