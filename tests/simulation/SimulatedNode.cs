@@ -187,9 +187,13 @@ internal sealed class SimulatedNode : IDisposable
         Reads?.Holder.Applies = _applier.Queues;
         _applier.Attach(Conversations);
         _catchUp = new CatchUp(_keyspace, Keeper);
-        Follow(view, now);
         cluster.IsActive = Replicator.IsActive;
         cluster.StableThrough = Replicator.StableThrough;
+
+        // Replication has its own thread, which can run before the first view.
+        Conversations.Tick(now);
+        Keyspace.TickAsync().GetAwaiter().GetResult();
+        Follow(view, now);
         Reads?.BlindWrites.Clocks = clocks;
         cluster.ClocksBehind = () => clocks.Behind;
         cluster.AwaitedWriters = _options.ReadsStable ? () => Replicator.ConnectedWriters : null;

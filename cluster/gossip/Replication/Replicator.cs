@@ -34,8 +34,10 @@ internal sealed class Replicator(
     private ushort[] _joining = [];
     private bool _hasUnmetMembers;
     private uint _rounds;
-    private long _activeAt;
     private long? _throttledAt;
+
+    // Null until the first view. Without one, the node would take itself for alone, and discard what its peers still need.
+    private long? _activeAt;
 
     // An incarnation taken in this life of which nobody has heard: whoever knows it knows of another life.
     private Origin _untold = replica.Start == ReplicaStart.Clean ? default : replica.Origin;
