@@ -145,6 +145,8 @@ public static class CellDelta
 
     /// <summary>The delta of EXPIRE or PERSIST: the writer's own entry, and "dead" for every other live one it saw,
     /// implicit ones included.</summary>
+    /// <remarks>It repeats the dead entries of live dots. Digests omit them, so repair would not bring them to a replica that has
+    /// missed the earlier write, and the value would have no TTL there.</remarks>
     /// <param name="current">What the writer sees, or null.</param>
     /// <param name="dot">The write.</param>
     /// <param name="deadline">Unix milliseconds, or <see cref="Cell.NoDeadline"/>.</param>
@@ -155,9 +157,10 @@ public static class CellDelta
         {
             foreach (CellDot seen in current.DotList)
             {
-                if (seen.IsLive && seen.Origin != dot.Origin && current.FindDeadline(seen.Origin) < 0)
+                if (seen.IsLive && seen.Origin != dot.Origin)
                 {
-                    delta.AddDeadline(new CellDeadline(seen.Origin, seen.Stamp, Cell.DeadDeadline));
+                    Stamp given = current.FindDeadline(seen.Origin) is >= 0 and int at ? current.DeadlineList[at].Stamp : seen.Stamp;
+                    delta.AddDeadline(new CellDeadline(seen.Origin, given, Cell.DeadDeadline));
                 }
             }
 
