@@ -62,8 +62,10 @@ internal sealed class PeerPartitions(
     public bool IsWholeThere(ushort partition) => peer.Holding?.Whole.Contains(partition) == true;
 
     /// <summary>Whether a hole is open that the peer's applied vector may close.</summary>
+    /// <remarks>An incoming partition takes its first donor's vector even without one. Streams that replay old writes out of order
+    /// would bring back what a blind write or expiry had removed.</remarks>
     public bool IsHollow(ushort partition) => incoming.Contains(partition)
-        ? !incoming.IsWhole(partition)
+        ? !incoming.IsWhole(partition) || !keeper.Peers.Any(donor => donor.IsCompared(partition))
         : !keeper.Holding.Whole.Contains(partition) || (NeedsVectors && IsUrgent(partition));
 
     /// <summary>How often this node has dropped a partition.</summary>

@@ -1,5 +1,6 @@
 using Marekvs.Cluster.Gossip.Reads;
 using Marekvs.Cluster.Gossip.Wire;
+using Marekvs.Simulation.Tests.Ownership;
 using Marekvs.Simulation.Tests.Reads;
 
 namespace Marekvs.Simulation.Tests.Local;
@@ -34,6 +35,30 @@ public sealed class BlindWriteTests
         mode.RunAtOnce(mode.Writer, write);
 
         mode.Expect(read, expected);
+    }
+
+    /// <summary>The journals are complete, so their streams alone would give the new node the donor's vector.</summary>
+    [TestMethod]
+    [DataRow("SET", 20)]
+    [DataRow("SET", 50)]
+    [DataRow("SET", 200)]
+    [DataRow("INCRBY", 50)]
+    public void Delete_StreamedToANewOwnerBeforeWhatItRemoved_StaysInEffect(string write, int latency)
+    {
+        using var cluster = new MovingCluster(MovingOptions.Hasty(), replicas: 1) { Started = LocalMode.Enable };
+        SimulatedNode[] nodes = cluster.Form(3);
+        cluster.Settle();
+        string[] keys = [.. cluster.Keys("k").Take(40)];
+        Array.ForEach(keys, key => cluster.Run(nodes[2], write, key, "5"));
+        cluster.Run(1000);
+        Array.ForEach(keys, key => cluster.Run(nodes[0], "DEL", key));
+        cluster.Run(1000);
+        cluster.Network.Latency = (from, _) => from == nodes[2].Number ? latency : 0;
+
+        SimulatedNode joined = cluster.Add();
+        cluster.Await(() => cluster.Active.Contains(joined));
+
+        Assert.AreEqual("", string.Join(' ', keys.Where(key => cluster.Run(joined, "EXISTS", key).Number != 0)));
     }
 
     [TestMethod]
