@@ -74,6 +74,8 @@ internal sealed class GossipCluster : ICluster, IMessageRelay, ICommandRouter, I
 
     public Stamp StableThrough(ushort partition, Stamp now) => _replication.StableThrough(partition, now);
 
+    public long ReceivedThrough(VersionVector applied) => _replication.ReceivedThrough(applied);
+
     public long ClocksBehind => _replication.ClocksBehind;
 
     public IReadOnlyList<Origin> ConnectedWriters => _replication.ConnectedWriters;

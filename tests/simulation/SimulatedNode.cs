@@ -189,6 +189,7 @@ internal sealed class SimulatedNode : IDisposable
         _catchUp = new CatchUp(_keyspace, Keeper);
         cluster.IsActive = Replicator.IsActive;
         cluster.StableThrough = Replicator.StableThrough;
+        cluster.ReceivedThrough = Replicator.Progress.ReceivedThrough;
 
         // Replication has its own thread, which can run before the first view.
         Conversations.Tick(now);

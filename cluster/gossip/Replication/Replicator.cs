@@ -33,6 +33,7 @@ internal sealed class Replicator(
     private ushort[] _serving = [];
     private ushort[] _joining = [];
     private bool _hasUnmetMembers;
+    private volatile bool _isInMinority;
     private uint _rounds;
     private long? _throttledAt;
 
@@ -57,6 +58,9 @@ internal sealed class Replicator(
 
     /// <summary>What every active node has applied.</summary>
     public StabilityTracker Stability { get; } = new(replica, options.Fault);
+
+    /// <summary>What this node may still lack.</summary>
+    public PeerProgress Progress { get; } = new();
 
     /// <summary>Starts a turn of the protocols at once, from any thread.</summary>
     public Action Wake { get; init; } = static () => { };
@@ -194,8 +198,11 @@ internal sealed class Replicator(
     /// <summary>Everything stamped up to here is applied on every active node that holds a partition.</summary>
     /// <param name="partition">The partition, or a number beyond the last for all of them.</param>
     /// <param name="now">A fresh stamp of this node.</param>
+    /// <remarks>The value for all partitions makes expiry final. A minority has none: it would remove keys whose TTL the majority
+    /// has extended, and repair would then delete them everywhere.</remarks>
     public Stamp StableThrough(ushort partition, Stamp now) =>
-        Stability.IsAlone ? now
+        partition >= Limits.Partitions && _isInMinority ? Stamp.Zero
+        : Stability.IsAlone ? now
         : partition < Limits.Partitions && !keeper.Holders.Even.Contains(partition) ? Stamp.Zero
         : Stability.Stable;
 
@@ -552,6 +559,7 @@ internal sealed class Replicator(
             UpdateWriters();
         }
 
+        Progress.Hear(status);
         keeper.Hear(session.Node, status);
         if (keeper.IsUnderstood(session.Node))
         {
@@ -617,8 +625,11 @@ internal sealed class Replicator(
         bool wasHeard(ushort node) =>
             _sessions.TryGetValue(node, out PeerSession? session) && now - session.HeardAt < options.EvictMilliseconds;
 
+        _isInMinority = 2 * (1 + _members.Count(wasHeard)) < 1 + _members.Count;
+
         // Who has left is not waited for, but may start again while it sees nobody, and add to what was reset
         // meanwhile.
         Stability.SetActive(_members.Where(wasHeard), _members.Where(node => !wasHeard(node)).Concat(_left));
+        Progress.Forget(_sessions.Keys.Where(node => !_members.Contains(node) || !wasHeard(node)));
     }
 }

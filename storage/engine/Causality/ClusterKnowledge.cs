@@ -35,6 +35,9 @@ public sealed class ClusterKnowledge
     /// kept for so long, for there it is still alive, and may be told to live on.</summary>
     public Func<long> ClocksBehind { get; set; } = static () => 0;
 
+    /// <inheritdoc cref="ICluster.ReceivedThrough"/>
+    public Func<VersionVector, long> ReceivedThrough { get; set; } = static _ => long.MaxValue;
+
     /// <summary>Under which origins the connected nodes write, where readers of streams wait for what is on its way.
     /// </summary>
     public Func<IReadOnlyList<Origin>>? AwaitedWriters { get; set; }
@@ -97,6 +100,7 @@ public sealed class ClusterKnowledge
         HasAnswered = true;
         IsActive = cluster.IsActive;
         StableThrough = cluster.StableThrough;
+        ReceivedThrough = cluster.ReceivedThrough;
         ClocksBehind = () => cluster.ClocksBehind;
         IsServing = () => cluster.Refusal is null;
         if (cluster is ICommandRouter router)

@@ -208,11 +208,13 @@ internal sealed class JournalLog : IDisposable
     /// <param name="origin">Who wrote.</param>
     /// <param name="onlyDeletes">Whether it may take the last room.</param>
     /// <param name="mayWait">False for a thread that must not wait for the disk, or for another appender that does.</param>
+    /// <param name="first">One more record, which precedes the others.</param>
     /// <returns>The position after it; -1 when there is no room, or <see cref="WouldWait"/>: nothing was written.</returns>
     public long TryAppend(
-        ReadOnlySpan<byte> body, int records, Stamp stamp, Stamp closed, Origin origin, bool onlyDeletes = false, bool mayWait = true)
+        ReadOnlySpan<byte> body, int records, Stamp stamp, Stamp closed, Origin origin, bool onlyDeletes = false, bool mayWait = true,
+        ReadOnlySpan<byte> first = default)
     {
-        long length = JournalEntry.HeaderBytes + (long)body.Length;
+        long length = JournalEntry.HeaderBytes + (long)first.Length + body.Length;
         if (length > Limits.EntryBytesMax)
         {
             return -1;
@@ -258,7 +260,13 @@ internal sealed class JournalLog : IDisposable
             }
 
             Span<byte> entry = _current.Room(_end - _current.First, (int)length);
-            body.CopyTo(entry[JournalEntry.HeaderBytes..]);
+            if (!first.IsEmpty)
+            {
+                first.CopyTo(entry[JournalEntry.HeaderBytes..]);
+                records++;
+            }
+
+            body.CopyTo(entry[^body.Length..]);
             JournalEntry.Seal(entry, _end, ++_sequence, stamp, closed, origin, records);
             end = _end + padded;
             if (origin.Node == Node)

@@ -31,6 +31,7 @@ internal sealed class ChunkJoins(
     private readonly RecordJoins _joins = new(data, context, reader, tombstones, commit);
     private readonly KeyRange _ranges = new(data, reader);
     private readonly RecordWriter _scratch = new();
+    private readonly LagRecord _lag = new(context);
 
     // The entry to be, its newest stamp, and the records as they become and as they were.
     private readonly RecordWriter _body = new();
@@ -434,7 +435,8 @@ internal sealed class ChunkJoins(
     private bool TryJoin(ushort partition, in KeyChunk chunk, KeyEntry? entry, List<StoredElement> mine, VersionVector theirs)
     {
         FindChanges(partition, chunk, mine, theirs);
-        if (_changes.Count > 0 && journal.TryAppend(_body.Written, _changes.Count, _newest, Stamp.Zero, default) < 0)
+        _lag.BeginRepair(entry, _newest);
+        if (_changes.Count > 0 && journal.TryAppend(_body.Written, _changes.Count, _newest, Stamp.Zero, default, first: _lag.Written) < 0)
         {
             return false;
         }

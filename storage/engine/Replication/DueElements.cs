@@ -1,5 +1,6 @@
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Storage.Engine.Execution;
+using Marekvs.Storage.Engine.Journal;
 using Marekvs.Storage.Engine.Resident;
 
 namespace Marekvs.Storage.Engine.Replication;
@@ -24,11 +25,38 @@ internal sealed class DueElements(KeyspaceData data, ColdReader reader)
         return state.Deadline <= then && left is { IsVisible: true, Deadline: Cell.NoDeadline } ? left.Tombstones : left;
     }
 
-    /// <summary>Removes the element of a record if it was due when that was written, or all elements if all were. The key is locked.</summary>
-    /// <exception cref="Abstractions.Storage.StorageException">The store failed.</exception>
-    public void RemoveBefore(KeyEntry entry, long then, byte tag, ReadOnlySpan<byte> element, CallEffects effects)
+    /// <summary>A TTL does not apply to a counter that began after it had ended. The two meet when streams overtake each other.</summary>
+    /// <param name="state">An element after a peer's record was joined.</param>
+    /// <param name="writerTime">The time on that peer's clock, if its timestamps were ahead of it.</param>
+    public static RecordState WithoutEarlierDeadline(in RecordState state, long writerTime)
     {
-        if (entry.Elements is not { } elements || elements.NextDeadline > then)
+        if (!state.HasCounter || state.Deadline > Math.Min(writerTime, NewestOf(state).UnixMilliseconds))
+        {
+            return state;
+        }
+
+        Cell cell = state.ToCell();
+        var ending = new CellEnding(state.Deadline, cell.Deadlines.Where(static entry => entry.IsLive).Max(static entry => entry.Stamp));
+        if (!cell.Slots.Any(slot => slot.IsPresent && !ending.Covers(slot.Generation)))
+        {
+            return state;
+        }
+
+        cell.Deadlines.ToList().ForEach(entry => cell.AddDeadline(entry with { Deadline = Cell.DeadDeadline }));
+        return RecordState.From(cell);
+    }
+
+    /// <summary>Removes the element of a record if it was due when that was written, or all elements if all were. The key is locked.</summary>
+    /// <param name="entry">The key.</param>
+    /// <param name="then">Later deadlines do not count: unix milliseconds.</param>
+    /// <param name="stamp">The record's timestamp. Later writes have overtaken it, and stay.</param>
+    /// <param name="tag">The record's tag.</param>
+    /// <param name="element">Its element.</param>
+    /// <param name="effects">Receives the changes.</param>
+    /// <exception cref="Abstractions.Storage.StorageException">The store failed.</exception>
+    public void RemoveBefore(KeyEntry entry, long then, Stamp stamp, byte tag, ReadOnlySpan<byte> element, CallEffects effects)
+    {
+        if (entry.Elements is not { } elements || elements.NextDeadline > then || tag == JournalEntry.ClearTag)
         {
             return;
         }
@@ -39,15 +67,21 @@ internal sealed class DueElements(KeyspaceData data, ColdReader reader)
             return;
         }
 
-        if (elements.IsAllDue(Moment.At(then)) || (NeedsScan(elements, then) && !HasStoredDeadlineAfter(entry, then)))
+        if ((elements.IsAllDue(Moment.At(then)) || (NeedsScan(elements, then) && !HasStoredDeadlineAfter(entry, then))) && !HasWriteAfter(entry, stamp))
         {
             effects.EmptyElements(entry);
         }
         else if (state.IsVisible)
         {
-            effects.VanishElement(entry, _suffix.Written);
+            Cell later = state.ToCell();
+            effects.SetElement(entry, _suffix.Written, later.DropOlderThan(0, stamp) ? RecordState.From(later) : state.Tombstones);
         }
     }
+
+    private static Stamp NewestOf(in RecordState state) => state.Cell is { } cell ? RecordCheck.NewestOf(cell) : state.LastDot.Stamp;
+
+    private bool HasWriteAfter(KeyEntry entry, Stamp stamp) => stamp != Stamp.Latest &&
+        (NewestOf(entry.Elements!.Register) > stamp || new KeyRange(data, reader).ElementsOf(entry).Any(record => NewestOf(record.State) > stamp));
 
     /// <returns>An empty state for a record that is no element.</returns>
     private RecordState Load(KeyEntry entry, byte tag, ReadOnlySpan<byte> element)

@@ -26,6 +26,7 @@ internal sealed class EntryApplier(
     private readonly RecordWriter _scratch = new();
     private readonly RangeJoins _trims = new(data, context);
     private readonly GatedRecords _gated = new();
+    private readonly LagRecord _lag = new(context);
     private Stamp _deferred;
 
     /// <summary>The data that the last entry lacked.</summary>
@@ -166,7 +167,7 @@ internal sealed class EntryApplier(
             section.BeginScan();
         }
 
-        if (journal.TryAppend(entry.Body, entry.Count, entry.Stamp, entry.Closed, entry.Origin, mayWait: mayWait) is < 0 and long failure)
+        if (journal.TryAppend(entry.Body, entry.Count, entry.Stamp, entry.Closed, entry.Origin, mayWait: mayWait, first: _lag.Written) is < 0 and long failure)
         {
             return failure == JournalLog.WouldWait ? null : ApplyOutcome.NoRoom;
         }
@@ -279,6 +280,7 @@ internal sealed class EntryApplier(
         bool mayScan = Preload.Replaced is not null;
         bool hasMoved = false;
         long resetBytes = 0;
+        _lag.BeginEntry();
         JournalEntry.RecordEnumerator records = entry.Records;
         while (records.MoveNext())
         {
@@ -296,6 +298,11 @@ internal sealed class EntryApplier(
             {
                 Preload.NeedKey(records.Partition, records.Element);
                 continue;
+            }
+
+            if (key is not null)
+            {
+                _lag.Check(entry, key);
             }
 
             // The gate compares the keys before the join.
@@ -379,7 +386,7 @@ internal sealed class EntryApplier(
     {
         var dot = new Dot(entry.Stamp, entry.Origin);
         TransactionTracking.AddEntry(data, context, entry);
-        _joins.BeginEntry();
+        _joins.BeginEntry(receivedThrough: _lag.ReceivedThrough);
         JournalEntry.RecordEnumerator records = entry.Records;
         while (records.MoveNext())
         {

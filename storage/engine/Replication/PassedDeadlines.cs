@@ -27,16 +27,17 @@ internal sealed class PassedDeadlines(KeyspaceData data, CausalContext context, 
     /// what came after it.</summary>
     /// <param name="entry">The key.</param>
     /// <param name="then">When it was written.</param>
+    /// <param name="certain">The writer may know that a later deadline was extended; see <see cref="LagRecord"/>.</param>
     /// <param name="isOwn">Whether this node wrote it, and so removed the old content.</param>
     /// <param name="effects">What goes.</param>
-    public void MakeWay(KeyEntry entry, long then, bool isOwn, CallEffects effects)
+    public void MakeWay(KeyEntry entry, long then, long certain, bool isOwn, CallEffects effects)
     {
         if (!entry.HasContent || !entry.IsExpired(then))
         {
             return;
         }
 
-        if (!IsFinal(entry, entry.Deadline) && (IsListed(entry) || (entry.Deadline <= data.LateDeadlines.Through && !isOwn)))
+        if (!IsFinal(entry, entry.Deadline) && (entry.Deadline > certain || IsListed(entry) || (entry.Deadline <= data.LateDeadlines.Through && !isOwn)))
         {
             Doubt(entry, effects);
         }
@@ -59,14 +60,15 @@ internal sealed class PassedDeadlines(KeyspaceData data, CausalContext context, 
     /// <param name="hasNothingNewer">See <see cref="BringsNothingNewer"/>.</param>
     public void Conclude(KeyEntry entry, long then, long now, CallEffects effects, bool hasNothingNewer = false)
     {
-        if (entry.Doubt is not null && entry.GivenDeadline > now)
+        if (entry.Doubt is not null && (!entry.HasDoubtedDeadline || entry.GivenDeadline > now))
         {
-            // It was cancelled.
+            // It was cancelled or replaced.
             EndDoubt(entry, effects);
         }
         else if (entry.Doubt is not null && !IsListed(entry))
         {
-            ListOrEndDoubt(entry, then, effects);
+            // A doubt exists only in memory.
+            effects.Tombstones.Add((entry, Tombstones.Late));
         }
 
         if (!entry.HasContent || !entry.IsExpired(now))
@@ -156,19 +158,6 @@ internal sealed class PassedDeadlines(KeyspaceData data, CausalContext context, 
         else
         {
             data.LateDeadlines.Add(entry.Deadline);
-        }
-    }
-
-    /// <summary>A doubt exists only in memory. It ends with a write that has given the key a new deadline, as if that had come in time.</summary>
-    private void ListOrEndDoubt(KeyEntry entry, long then, CallEffects effects)
-    {
-        if (!entry.HasDoubtedDeadline && entry.GivenDeadline > then)
-        {
-            EndDoubt(entry, effects);
-        }
-        else
-        {
-            effects.Tombstones.Add((entry, Tombstones.Late));
         }
     }
 

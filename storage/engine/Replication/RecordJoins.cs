@@ -26,6 +26,7 @@ internal sealed class RecordJoins(
     private bool _isReplay;
     private bool _isOfComparison;
     private long _moment = long.MaxValue;
+    private long _receivedThrough = long.MaxValue;
 
     /// <summary>What the joins of one entry changed.</summary>
     public CallEffects Effects { get; } = new(data, tombstones, snapshotDigests);
@@ -35,7 +36,9 @@ internal sealed class RecordJoins(
 
     /// <summary>The records of another entry follow.</summary>
     /// <param name="isOfComparison">Whether they are what came of a comparison, and not what somebody wrote.</param>
-    public void BeginEntry(bool isOfComparison = false) => (_moment, _isOfComparison) = (long.MaxValue, isOfComparison);
+    /// <param name="receivedThrough">See <see cref="LagRecord.ReceivedThrough"/>.</param>
+    public void BeginEntry(bool isOfComparison = false, long receivedThrough = long.MaxValue) =>
+        (_moment, _isOfComparison, _receivedThrough) = (long.MaxValue, isOfComparison, receivedThrough);
 
     /// <summary>Joins one record of an entry.</summary>
     /// <param name="entry">Its key, resident.</param>
@@ -48,7 +51,7 @@ internal sealed class RecordJoins(
     {
         if (JournalEntry.IsMoment(record, out long moment))
         {
-            _moment = moment;
+            (_moment, _receivedThrough) = moment < 0 ? (_moment, ~moment) : (moment, _receivedThrough);
             return;
         }
 
@@ -67,22 +70,23 @@ internal sealed class RecordJoins(
         _isReplay = isReplay;
         long deadline = entry.Deadline;
         long then = Math.Min(_moment, stamp.UnixMilliseconds);
+        long certain = Math.Min(then, _receivedThrough);
         if (OverwriteRecord.Is(record.Tag, record.Element))
         {
             (_overwrites ??= new OverwriteJoins(data, context, reader, this)).Join(entry, new OverwriteRecord(record.Element));
         }
         else if (record.Tag == LargeValueRecord.Tag)
         {
-            ReplayLargeValue(entry, record.Delta, then);
+            ReplayLargeValue(entry, record.Delta, then, certain);
         }
         else if (!CellCodec.IsPatch(record.Delta) || !TryPatch(entry, record.Tag, CellCodec.Read(record.Delta).Dots[0]))
         {
-            _deadlines.MakeWay(entry, then, isOwn: _isReplay, Effects);
-            _due.RemoveBefore(entry, then, record.Tag, record.Element, Effects);
-            Join(entry, record.Tag, record.Element, record.Delta, stamp, then);
+            _deadlines.MakeWay(entry, then, certain, isOwn: _isReplay, Effects);
+            _due.RemoveBefore(entry, certain, isReplay && !_isOfComparison ? Stamp.Latest : stamp, record.Tag, record.Element, Effects);
+            Join(entry, record.Tag, record.Element, record.Delta, stamp, certain);
         }
 
-        if (!isReplay)
+        if (!isReplay || _isOfComparison)
         {
             _deadlines.Conclude(entry, then, Math.Max(context.Times.Read().Passed, then), Effects, PassedDeadlines.BringsNothingNewer(entry, deadline, stamp));
         }
@@ -224,7 +228,7 @@ internal sealed class RecordJoins(
         return true;
     }
 
-    private void ReplayLargeValue(KeyEntry entry, ReadOnlySpan<byte> record, long then)
+    private void ReplayLargeValue(KeyEntry entry, ReadOnlySpan<byte> record, long then, long certain)
     {
         if (LargeValueRecord.IsPart(record))
         {
@@ -235,8 +239,8 @@ internal sealed class RecordJoins(
         // First, because the record may prolong the life of a value that has expired.
         Cell brought = LargeValues.Resolve(entry, record);
         RecordKind kind = data.Types.Single!.Kind;
-        _deadlines.MakeWay(entry, then, isOwn: _isReplay, Effects);
-        _due.RemoveBefore(entry, then, kind.Tag, element: default, Effects);
+        _deadlines.MakeWay(entry, then, certain, isOwn: _isReplay, Effects);
+        _due.RemoveBefore(entry, certain, Stamp.Latest, kind.Tag, element: default, Effects);
         Put(entry, [kind.Tag], Joined(entry.Value.Hiding(null), brought, kind, entry));
     }
 
@@ -297,7 +301,7 @@ internal sealed class RecordJoins(
         if (!joined.IsEmpty || !old.IsEmpty)
         {
             context.Counters.Note(entry, element, kept, joined);
-            Put(entry, _suffix.Written, joined);
+            Put(entry, _suffix.Written, _isReplay ? joined : DueElements.WithoutEarlierDeadline(joined, _moment));
         }
 
         if (!_isReplay && entry.Elements is { } elements)

@@ -106,6 +106,10 @@ public sealed class ClockTests
         cluster.Wait(3500);
         Assert.AreEqual("", ScenarioCluster.Answer(cluster.B, "GET n"));
         cluster.Run(cluster.A, "SADD s b", "PERSIST s", "INCR n", "PEXPIRE n 600000");
+
+        // Peers also know of the slow clock from its status. A replay has only the entry.
+        cluster.A.Crash(losesTail: false);
+        cluster.Start(cluster.A);
         cluster.Agree();
         cluster.Expect("SMEMBERS s", "a b");
         cluster.Expect("GET n", "6");

@@ -52,6 +52,33 @@ public sealed class KeyDeadlineTests
         cluster.Check();
     }
 
+    [TestMethod]
+    [DataRow(Delivery.Stream)]
+    [DataRow(Delivery.Exchange)]
+    public void Deadline_HeardLateJustBeforeACrash_KeepsWhatCameAfterIt(Delivery delivery)
+    {
+        using var cluster = new ScenarioCluster(delivery);
+        cluster.Run(cluster.A, "SADD s old");
+        cluster.Agree();
+        cluster.Cut(cluster.C);
+        cluster.Wait(1000);
+        cluster.Run(cluster.B, "PEXPIRE s 300");
+        cluster.Wait(400);
+        cluster.Run(cluster.C, "SADD s after");
+        cluster.Meet();
+        cluster.WaitUntil(() => cluster.Nodes.All(node => ScenarioCluster.Answer(node, "SMEMBERS s") == "after"), "all hide the old member");
+        foreach (SimulatedNode node in cluster.Nodes)
+        {
+            node.Crash(losesTail: false);
+            cluster.Start(node);
+            Assert.AreEqual("after", ScenarioCluster.Answer(node, "SMEMBERS s"), $"{node}");
+        }
+
+        cluster.Wait(5000);
+        cluster.Agree();
+        cluster.Expect("SMEMBERS s", "after");
+    }
+
     /// <summary>A had made the keys stay. They are whole again once it is heard.</summary>
     [TestMethod]
     [DataRow(Delivery.Stream)]
