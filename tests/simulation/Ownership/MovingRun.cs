@@ -106,7 +106,7 @@ internal static class MovingRun
             session => $"n{session.Node} lags {session.Sender.Lag} and differs in {session.Comparison.Differing}")) +
         $"; {node.Keeper.Missing}; {node.Keeper.LeftOver}";
 
-    private static void Watch(MovingCluster cluster, string key)
+    public static void Watch(MovingCluster cluster, string key)
     {
         var last = new Dictionary<SimulatedNode, string>();
         ushort partition = MovingCluster.PartitionOf(key);
