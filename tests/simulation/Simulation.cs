@@ -1,3 +1,4 @@
+using Marekvs.Abstractions.Cluster;
 using Marekvs.Simulation.Tests.Workloads;
 
 namespace Marekvs.Simulation.Tests;
@@ -88,7 +89,7 @@ internal sealed class Simulation : IDisposable
             if (_random.Next(10) < 5 && _chaos.ChooseClient() is { } client)
             {
                 _workload.Step(client);
-                if (_options.HasOnlyStreams && _workload.Look(client) is { } torn)
+                if (_options.HasOnlyStreams && _workload.Look(client) is { } torn && !IsPartlyRepaired(client))
                 {
                     return $"{client}: {torn}";
                 }
@@ -108,6 +109,11 @@ internal sealed class Simulation : IDisposable
     }
 
     public void Dispose() => _cluster.Dispose();
+
+    /// <summary>Even without periodic repair, a node repairs when it starts and when a peer stops. That delivers keys one at a time.</summary>
+    private static bool IsPartlyRepaired(SimulatedNode node) =>
+        node.Replicator.Sessions.Any(static session => session.Comparison.Joined > 0) &&
+        !PartitionSet.All.Members.All(node.Keyspace.Context.IsTidy);
 
     /// <summary>In half of the seeds everything happens to a few keys.</summary>
     private IReadOnlyList<Family> ChooseFamilies()

@@ -106,6 +106,10 @@ public sealed class SimulationTests
     public void Flushes_ManySeeds_SpareConcurrentWrites() =>
         RunMany(Seeds.Parse(Environment.GetEnvironmentVariable(SeedsVariable) ?? $"{FamilySeeds}"), "flushes");
 
+    /// <summary>A starting node has repaired one key of a transaction when its source stops.</summary>
+    [TestMethod]
+    public void Streams_AfterAnInterruptedRepair_Converge() => RunMany((20, 20), "flushes");
+
     [TestMethod]
     public void Patches_ManySeeds_BecomeTheSameAndLoseNoBit() =>
         RunMany(Seeds.Parse(Environment.GetEnvironmentVariable(SeedsVariable) ?? $"{FamilySeeds}"), "patches");
