@@ -23,7 +23,7 @@ internal sealed class AppliedTable
 {
     private readonly Lock _lock = new();
     private readonly VersionVector _base = new();
-    private readonly Dictionary<Origin, Stamp> _streamed = [];
+    private readonly VersionVector _streamed = new();
     private readonly Dictionary<Origin, StreamGap> _gaps = [];
     private readonly DetachedPartitions _detached;
 
@@ -126,6 +126,15 @@ internal sealed class AppliedTable
         }
     }
 
+    /// <summary>Raises a vector to how far each stream has got, whatever gaps it has left.</summary>
+    public void JoinStreamedInto(VersionVector vector)
+    {
+        lock (_lock)
+        {
+            vector.Join(_streamed);
+        }
+    }
+
     public bool IsAttached(ushort partition)
     {
         if (_detachedCount == 0)
@@ -213,7 +222,7 @@ internal sealed class AppliedTable
     {
         lock (_lock)
         {
-            _streamed[origin] = Stamp.Max(Streamed(origin), closed);
+            _streamed.Raise(origin, closed);
             if (_gaps.TryGetValue(origin, out StreamGap gap))
             {
                 _gaps[origin] = gap with { Through = Stamp.Max(gap.Through, closed) };
@@ -609,7 +618,7 @@ internal sealed class AppliedTable
 
     /// <summary>Up to where the stream of an origin was taken in since the start. The common vector may say more: what
     /// comparisons brought to attached partitions did not come to the others.</summary>
-    private Stamp Streamed(Origin origin) => _streamed.GetValueOrDefault(origin);
+    private Stamp Streamed(Origin origin) => _streamed[origin];
 
     private VersionVector VectorOf(ushort partition)
     {

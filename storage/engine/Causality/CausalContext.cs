@@ -168,6 +168,8 @@ internal sealed class CausalContext
         VersionVector common = AppliedWith(JournalEntry.EveryPartition, dot);
         if (Cluster.Leases is { } leases)
         {
+            // A gap in a stream holds the base vector back, but says nothing about the partitions that are stored elsewhere.
+            Applied.JoinStreamedInto(common);
             common.Join(leases.AppliedElsewhere);
         }
 

@@ -237,7 +237,7 @@ public sealed class ExpiryChaosTests
             _cluster.Trace($"{node} {string.Join(' ', words)} -> {actual}; one node: {expected}");
 
             // Stream IDs include the node's number.
-            return actual == expected || words[0] == "XADD";
+            return actual == expected || (words[0] == "XADD" && actual[0] != '-' && expected[0] != '-');
         }
     }
 }

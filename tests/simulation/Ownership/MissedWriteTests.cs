@@ -43,6 +43,29 @@ public sealed class MissedWriteTests
     public void Pop_OfAllThatIsKnown_SparesTheJobThatItHasMissed(Then then) =>
         Assert.AreEqual("b", string.Concat(Outcome("RPUSH $ a", "RPUSH $ b", then, cut: "LPOP $ 9", read: "LRANGE $ 0 -1").Texts));
 
+    /// <summary>The writer's stream resumes after a gap, which the flushing node cannot repair while another owner is down.</summary>
+    [TestMethod]
+    public void Flush_AfterAGapInAPeersStream_DeletesWhatThatPeerWroteSince()
+    {
+        using var cluster = new MovingCluster(MovingOptions.Hasty() with { RetainBytes = 0 }, replicas: 2) { DownAfter = 10_000 };
+        SimulatedNode[] nodes = cluster.Form(4);
+        (SimulatedNode flusher, SimulatedNode writer) = (nodes[0], nodes[3]);
+        string key = cluster.KeyOf(nodes[2], writer);
+        cluster.Settle();
+        cluster.CutOff(flusher);
+        cluster.OutrunJournal(writer);
+        cluster.Kill(nodes[1]);
+        cluster.Heal();
+        cluster.Run(1000);
+
+        cluster.Run(writer, "SET", key, "v");
+        cluster.Run(300);
+        cluster.Run(flusher, "FLUSHALL");
+        cluster.Run(300);
+
+        Assert.AreEqual(0, cluster.Run(writer, "EXISTS", key).Number);
+    }
+
     /// <summary>What is read of the key after the heal.</summary>
     private static ReplyText Outcome(string known, string missed, Then then, string cut, string read)
     {
