@@ -39,6 +39,9 @@ public interface IReplica
     /// <summary>How the node came to its data.</summary>
     ReplicaStart Start { get; }
 
+    /// <summary>False while its journal refuses writes, as on a full disk.</summary>
+    bool IsWritable => true;
+
     /// <summary>What it sends.</summary>
     IJournalSource Journal { get; }
 

@@ -21,6 +21,9 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
 {
     private const int UrgentMilliseconds = 100;
 
+    /// <summary>After a round in which the disk was full, repair pauses for this many times its length.</summary>
+    private const int RefusedPauseFactor = 4;
+
     private readonly IPartitionStore _partitions = replica.Partitions;
     private readonly RecordWriter _message = new();
     private readonly ulong[] _sums = new ulong[Limits.DigestBuckets];
@@ -51,6 +54,7 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
     private long _vectorsAt;
     private long _vectorsPause;
     private bool _isUnderWay;
+    private bool _wasRefused;
     private bool _wantedVectors;
     private bool _yieldsToStreams;
     private long _now;
@@ -215,6 +219,7 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
         _isUnderWay = true;
         _progressAt = _begunAt = now;
         _joinedBefore = Joined;
+        _wasRefused = false;
         _closer = -1;
         _wantedVectors = wantsVectors;
         if (wantsVectors)
@@ -397,8 +402,10 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
 
         // Partitions are dropped only while applies are paused, so the apply thread may read that count.
         int drops = shared.DropsOf(records.Partition);
-        var join = new RecordsJoin(
-            _partitions, records.Partition, chunks, open.Applied, () => shared.DropsOf(records.Partition) == drops);
+        var join = new RecordsJoin(_partitions, records.Partition, chunks, open.Applied, () => shared.DropsOf(records.Partition) == drops)
+        {
+            IsIncomplete = open.IsIncomplete,
+        };
         bool isEnd = records.IsLast && open.IsListed;
         Applies.Post(
             new ApplyJob(at => Conclude(records, open, join, at)) { Inline = join.Inline, Step = join.Step, NeedsPause = isEnd, LocksAll = true },
@@ -416,6 +423,8 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
         }
 
         open.Joined++;
+        open.IsIncomplete |= join.IsIncomplete;
+        _wasRefused |= join.IsIncomplete;
         bool isEven = false;
         if (records.IsLast && !open.IsListed)
         {
@@ -555,7 +564,7 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
     /// compares the partition again.</returns>
     private bool Finish(ushort partition, OpenPartition open, long now)
     {
-        bool isEven = !open.Watch.IsDisturbed;
+        bool isEven = !open.Watch.IsDisturbed && !open.IsIncomplete;
         open.Watch.Dispose();
         if (isEven)
         {
@@ -614,6 +623,11 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
                 : isUrgent ? UrgentMilliseconds
                 : _candidates.Count > 0 ? options.CompareMilliseconds / 2
                 : options.CompareMilliseconds);
+            if (_wasRefused)
+            {
+                // The peer would send the refused records again.
+                _beginAt = _settledAt = now + Math.Max(options.CompareMilliseconds / 2, RefusedPauseFactor * (now - _begunAt));
+            }
         }
     }
 
@@ -645,6 +659,9 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
 
         /// <summary>Pieces joined so far.</summary>
         public uint Joined { get; set; }
+
+        /// <inheritdoc cref="RecordsJoin.IsIncomplete"/>
+        public bool IsIncomplete { get; set; }
     }
 }
 

@@ -12,6 +12,9 @@ internal sealed class RecordsJoin(IPartitionStore store, ushort partition, ReadO
 
     public bool HasFailed { get; private set; }
 
+    /// <summary>Whether the journal has refused a chunk of the partition. The others are still tried, since a full disk takes removals.</summary>
+    public bool IsIncomplete { get; set; }
+
     private bool IsDone => _rest.IsEmpty || HasFailed;
 
     /// <summary>See <see cref="Applying.ApplyJob.Inline"/>.</summary>
@@ -41,8 +44,9 @@ internal sealed class RecordsJoin(IPartitionStore store, ushort partition, ReadO
         }
 
         _rest = _rest[reader.Position..];
-        HasFailed = outcome != ApplyOutcome.Applied;
-        Joined += HasFailed ? 0 : 1;
+        IsIncomplete |= outcome == ApplyOutcome.NoRoom;
+        HasFailed = outcome != ApplyOutcome.Applied && !IsIncomplete;
+        Joined += outcome == ApplyOutcome.Applied ? 1 : 0;
         return true;
     }
 }

@@ -400,10 +400,12 @@ internal sealed class Replicator(
     }
 
     /// <summary>Whether more than a window of some journal is on its way to this node, or of this node's to a peer, or the peer
-    /// is still catching up: a closer look at what differs would find only what comes anyway.</summary>
-    private bool IsFlooded(PeerSession session) => session.Sender.Lag > options.WindowBytes || _joining.Contains(session.Node) ||
+    /// is still catching up: a closer look at what differs would find only what comes anyway. A full disk stops the streams, though,
+    /// and only repair can then bring the deletes that free it.</summary>
+    private bool IsFlooded(PeerSession session) => replica.IsWritable && (
+        session.Sender.Lag > options.WindowBytes || _joining.Contains(session.Node) ||
         _ordered.Any(writer => writer.IsConnected && writer.Status is { } status &&
-            status.End.Position - replica.Streams.CursorOf(writer.Node).Position > options.WindowBytes);
+            status.End.Position - replica.Streams.CursorOf(writer.Node).Position > options.WindowBytes));
 
     private void HurryWhereBehind(long now)
     {

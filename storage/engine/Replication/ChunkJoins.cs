@@ -300,7 +300,7 @@ internal sealed class ChunkJoins(
         }
 
         JournalEntry.EndRecord(_body, token);
-        if (journal.TryAppend(_body.Written, 1, clear.Stamp, Stamp.Zero, default, onlyDeletes: clear.IsOfEverything) < 0)
+        if (journal.TryAppend(_body.Written, 1, clear.Stamp, Stamp.Zero, default, onlyDeletes: true) < 0)
         {
             return false;
         }
@@ -436,7 +436,8 @@ internal sealed class ChunkJoins(
     {
         FindChanges(partition, chunk, mine, theirs);
         _lag.BeginRepair(entry, _newest);
-        if (_changes.Count > 0 && journal.TryAppend(_body.Written, _changes.Count, _newest, Stamp.Zero, default, first: _lag.Written) < 0)
+        if (_changes.Count > 0 &&
+            journal.TryAppend(_body.Written, _changes.Count, _newest, Stamp.Zero, default, onlyDeletes: Shrinks(), first: _lag.Written) < 0)
         {
             return false;
         }
@@ -485,6 +486,9 @@ internal sealed class ChunkJoins(
         waits.NoteJoined(data.ShardOf(partition));
         return true;
     }
+
+    /// <summary>Whether the changes leave fewer records, and so may use the disk's reserve. A removal may update metadata too.</summary>
+    private bool Shrinks() => _changes.Count(static change => change.State.IsVisible) < _replaced.Count(static state => state.IsVisible);
 
     /// <summary>Walks the records of both sides in the order of their suffixes.</summary>
     private void FindChanges(ushort partition, in KeyChunk chunk, List<StoredElement> mine, VersionVector theirs)

@@ -119,44 +119,6 @@ public sealed class FullDiskTests
         Assert.AreEqual(1, again.Call("DBSIZE").Integer);
     }
 
-    /// <summary>The writes are shorter than a flush, so none would fit into what they leave of the journal.</summary>
-    [TestMethod]
-    public async Task FullDisk_OfAReplica_TakesAFlushFromItsPeer()
-    {
-        using var ports = new ReservedPorts();
-        using var disk = new MemoryDisk(DiskMegabytes);
-        using var roomy = new TemporaryDirectory();
-        string seed = $"127.0.0.1:{ports.Next()}";
-        Task<NodeProcess> start(string id, string directory, string gossip) => NodeProcess.StartAsync(new NodeSettings
-        {
-            DataDirectory = directory,
-            Environment = new Dictionary<string, string>
-            {
-                ["MAREKVS_SEGMENT"] = "1mb",
-                ["MAREKVS_CLUSTER"] = "gossip",
-                ["MAREKVS_NODE_ID"] = id,
-                ["MAREKVS_GOSSIP_ADDR"] = gossip,
-                ["MAREKVS_MESH_ADDR"] = $"127.0.0.1:{ports.Next()}",
-                ["MAREKVS_SEEDS"] = seed,
-            },
-        });
-        using NodeProcess peer = await start("1", roomy.Path, seed);
-        using NodeProcess replica = await start("2", Directory.CreateDirectory(disk.File("data")).FullName, $"127.0.0.1:{ports.Next()}");
-        using RespClient writer = peer.Connect(), reader = replica.Connect();
-        await Eventually.HoldsAsync("both serve", () => !writer.Call("SET", "k", "").IsError && !reader.Call("GET", "k").IsError);
-        disk.Fill();
-        await Eventually.HoldsAsync("the replica's journal is full", () =>
-        {
-            Enumerable.Range(0, 2000).ToList().ForEach(_ => writer.Call("SET", "k", ""));
-            return reader.Call("INFO", "persistence").Text.Contains("aof_last_write_status:err", StringComparison.Ordinal);
-        });
-        Assert.AreEqual(1, reader.Call("DBSIZE").Integer);
-
-        Assert.IsFalse(writer.Call("FLUSHALL").IsError);
-
-        await Eventually.HoldsAsync("the replica is empty", () => reader.Call("DBSIZE").Integer == 0);
-    }
-
     /// <summary>The store alone fills the disk, with a few large files or many small ones.</summary>
     [TestMethod]
     [DataRow(KeysAtMost)]

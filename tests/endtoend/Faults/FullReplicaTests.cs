@@ -1,0 +1,117 @@
+using Marekvs.EndToEnd.Processes;
+using Marekvs.EndToEnd.Wire;
+using Marekvs.Testing;
+using Marekvs.Testing.Processes;
+
+namespace Marekvs.EndToEnd.Faults;
+
+/// <summary>A replica with a full disk refuses its peer's writes, but not its deletes.</summary>
+[TestClass]
+public sealed class FullReplicaTests : IDisposable
+{
+    private const int DiskMegabytes = 200;
+    private const int ValueBytes = 100_000;
+
+    private readonly ReservedPorts _ports = new();
+    private readonly MemoryDisk _disk = new(DiskMegabytes);
+    private readonly TemporaryDirectory _roomy = new();
+    private readonly string _seed;
+
+    public FullReplicaTests() => _seed = $"127.0.0.1:{_ports.Next()}";
+
+    /// <summary>The writes are shorter than the deletes, so none of those would fit into what they leave of the journal.</summary>
+    [TestMethod]
+    [DataRow("FLUSHALL", 0)]
+    [DataRow("DEL string hash list; HDEL partly b", 2)]
+    [DataRow("UNLINK string; HDEL hash a b; LPOP list 2; HDEL partly b", 2)]
+    public async Task FullDisk_TakesDeletesFromItsPeer(string deletes, int keysLeft)
+    {
+        using NodeProcess peer = await StartPeerAsync(), replica = await StartReplicaAsync(segment: "1mb");
+        using RespClient writer = peer.Connect(), reader = replica.Connect();
+        await AwaitServingAsync(writer, reader);
+        Run(writer, "SET string v; HSET hash a 1 b 2; RPUSH list a b; HSET partly a 1 b 2");
+        await Eventually.HoldsAsync("the replica has the keys", () => reader.Call("DBSIZE").Integer == 5);
+        _disk.Fill();
+        await Eventually.HoldsAsync("the replica's journal is full", () =>
+        {
+            Enumerable.Range(0, 2000).ToList().ForEach(_ => writer.Call("SET", "k", ""));
+            return IsFull(reader);
+        });
+
+        Run(writer, deletes);
+
+        await Eventually.HoldsAsync("the replica has deleted them", 2 * Eventually.Patience, () =>
+            reader.Call("DBSIZE").Integer == keysLeft && reader.Call("HEXISTS", "partly", "b").Integer == 0);
+    }
+
+    /// <summary>The replica lags by many windows, and most partitions have keys that it cannot take.</summary>
+    [TestMethod]
+    [DataRow(false)]
+    [DataRow(true)]
+    public async Task FullOfItsOwnData_KeysDeletedOnItsPeer_CatchesUp(bool restarts)
+    {
+        const int Keys = 2200;
+        const int Left = 200;
+        using NodeProcess peer = await StartPeerAsync(), replica = await StartReplicaAsync(segment: "8mb");
+        using RespClient writer = peer.Connect();
+        using (RespClient reader = replica.Connect())
+        {
+            await AwaitServingAsync(writer, reader);
+            SampleData.Write(writer, 0, Keys, ValueBytes);
+            await Eventually.HoldsAsync("the replica's disk is full", () => IsFull(reader));
+        }
+
+        if (restarts)
+        {
+            replica.Kill();
+            await replica.RestartAsync();
+        }
+
+        Assert.AreEqual(Keys - Left, writer.Call(["DEL", .. Enumerable.Range(0, Keys - Left).Select(SampleData.Key)]).Integer);
+
+        await Eventually.HoldsAsync("the replica has caught up", TimeSpan.FromMinutes(3), () =>
+        {
+            using RespClient reader = replica.Connect();
+            return reader.Call("DBSIZE") is { IsError: false, Integer: Left + 1 } && !IsFull(reader);
+        });
+        using RespClient recovered = replica.Connect();
+        SampleData.AssertAllThere(recovered, Keys - Left, Left, ValueBytes);
+    }
+
+    public void Dispose()
+    {
+        _roomy.Dispose();
+        _disk.Dispose();
+        _ports.Dispose();
+    }
+
+    private static void Run(RespClient client, string commands) =>
+        Array.ForEach(commands.Split("; "), command => Assert.IsFalse(client.Call(command.Split(' ')).IsError, command));
+
+    private static bool IsFull(RespClient client) =>
+        client.Call("INFO", "persistence").Text.Contains("aof_last_write_status:err", StringComparison.Ordinal);
+
+    private static Task AwaitServingAsync(RespClient writer, RespClient reader) =>
+        Eventually.HoldsAsync("both serve", () => !writer.Call("SET", "k", "").IsError && !reader.Call("GET", "k").IsError);
+
+    private Task<NodeProcess> StartPeerAsync() => StartAsync("1", _roomy.Path, _seed, segment: "8mb");
+
+    private Task<NodeProcess> StartReplicaAsync(string segment) =>
+        StartAsync("2", Directory.CreateDirectory(_disk.File("data")).FullName, $"127.0.0.1:{_ports.Next()}", segment);
+
+    private Task<NodeProcess> StartAsync(string id, string directory, string gossip, string segment) => NodeProcess.StartAsync(new NodeSettings
+    {
+        DataDirectory = directory,
+        RespAddress = $"127.0.0.1:{_ports.Next()}",
+        Environment = new Dictionary<string, string>
+        {
+            ["MAREKVS_SEGMENT"] = segment,
+            ["MAREKVS_STORAGE_COMPRESSION"] = "none",
+            ["MAREKVS_CLUSTER"] = "gossip",
+            ["MAREKVS_NODE_ID"] = id,
+            ["MAREKVS_GOSSIP_ADDR"] = gossip,
+            ["MAREKVS_MESH_ADDR"] = $"127.0.0.1:{_ports.Next()}",
+            ["MAREKVS_SEEDS"] = _seed,
+        },
+    });
+}
