@@ -563,7 +563,13 @@ internal sealed class ChunkJoins(
         RecordState known = right is null ? left.State : data.Resets.AddTo(left.State, partition, name, left.Suffix, right);
         Cell joined = CausalJoin.Of(
             known.ToCell(), right, dot => IsMine(partition, dot), dot => HasContext && theirs.Covers(dot), context.Clock.Tick());
-        context.Clears.Filter(partition, name, joined, isValue: left.Suffix[0] == data.Types.Single?.Kind.Tag);
+        bool isValue = left.Suffix[0] == data.Types.Single?.Kind.Tag;
+        context.Clears.Filter(partition, name, joined, isValue);
+        if (!isValue && right is not null)
+        {
+            DueElements.CancelEarlierDeadline(joined, left.State, right);
+        }
+
         RecordState state = StateOf(left.Suffix, left.State, right, joined, partition);
         if (IsSame(state, left.State) || (known.Cell != left.State.Cell && IsSame(state, known)))
         {

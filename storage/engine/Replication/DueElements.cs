@@ -30,20 +30,24 @@ internal sealed class DueElements(KeyspaceData data, ColdReader reader)
     /// <param name="writerTime">The time on that peer's clock, if its timestamps were ahead of it.</param>
     public static RecordState WithoutEarlierDeadline(in RecordState state, long writerTime)
     {
-        if (!state.HasCounter || state.Deadline > Math.Min(writerTime, NewestOf(state).UnixMilliseconds))
+        if (!HasEarlierDeadline(state, writerTime))
         {
             return state;
         }
 
         Cell cell = state.ToCell();
-        var ending = new CellEnding(state.Deadline, cell.Deadlines.Where(static entry => entry.IsLive).Max(static entry => entry.Stamp));
-        if (!cell.Slots.Any(slot => slot.IsPresent && !ending.Covers(slot.Generation)))
-        {
-            return state;
-        }
-
-        cell.Deadlines.ToList().ForEach(entry => cell.AddDeadline(entry with { Deadline = Cell.DeadDeadline }));
+        CancelDeadlines(cell);
         return RecordState.From(cell);
+    }
+
+    /// <summary>The same for repair, which does not know the writer's clock. A side that already had both has decided that the TTL applies.</summary>
+    public static void CancelEarlierDeadline(Cell joined, in RecordState left, Cell right)
+    {
+        if (joined.Slots.Count > 0 && joined.Deadlines.Count > 0 &&
+            HasEarlierDeadline(RecordState.From(joined)) && !HasEarlierDeadline(left) && !HasEarlierDeadline(RecordState.From(right)))
+        {
+            CancelDeadlines(joined);
+        }
     }
 
     /// <summary>Removes the element of a record if it was due when that was written, or all elements if all were. The key is locked.</summary>
@@ -77,6 +81,20 @@ internal sealed class DueElements(KeyspaceData data, ColdReader reader)
             effects.SetElement(entry, _suffix.Written, later.DropOlderThan(0, stamp) ? RecordState.From(later) : state.Tombstones);
         }
     }
+
+    private static bool HasEarlierDeadline(in RecordState state, long writerTime = long.MaxValue)
+    {
+        if (!state.HasCounter || state.Deadline > Math.Min(writerTime, NewestOf(state).UnixMilliseconds))
+        {
+            return false;
+        }
+
+        Cell cell = state.ToCell();
+        var ending = new CellEnding(state.Deadline, cell.Deadlines.Where(static entry => entry.IsLive).Max(static entry => entry.Stamp));
+        return cell.Slots.Any(slot => slot.IsPresent && !ending.Covers(slot.Generation));
+    }
+
+    private static void CancelDeadlines(Cell cell) => cell.Deadlines.ToList().ForEach(entry => cell.AddDeadline(entry with { Deadline = Cell.DeadDeadline }));
 
     private static Stamp NewestOf(in RecordState state) => state.Cell is { } cell ? RecordCheck.NewestOf(cell) : state.LastDot.Stamp;
 

@@ -44,4 +44,27 @@ public sealed class FieldDeadlineTests
         cluster.Expect("HEXISTS gone f", "0");
         cluster.Check();
     }
+
+    [TestMethod]
+    [DataRow(Delivery.Stream, "HINCRBY h f 1")]
+    [DataRow(Delivery.Exchange, "HINCRBY h f 1")]
+    [DataRow(Delivery.Stream, "HSET h f 1")]
+    [DataRow(Delivery.Exchange, "HSET h f 1")]
+    public void Counter_BegunAfterAnUnknownTtlEnded_Stays(Delivery delivery, string first)
+    {
+        using var cluster = new ScenarioCluster(delivery);
+        cluster.Run(cluster.A, first, "HSET h g v");
+        cluster.Agree();
+        cluster.Part();
+        cluster.Run(cluster.B, "HPEXPIRE h 1000 FIELDS 1 f");
+        cluster.Wait(3000);
+        cluster.Run(cluster.C, "HINCRBY h f 10");
+
+        cluster.Meet();
+        cluster.Agree();
+
+        cluster.Expect("HGET h f", "11");
+        cluster.Expect("HPTTL h FIELDS 1 f", "-1");
+        cluster.Check();
+    }
 }
