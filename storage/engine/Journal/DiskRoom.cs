@@ -84,6 +84,9 @@ internal sealed class DiskRoom(Func<long?> freeBytes, Func<long> unstoredBytes, 
         return 0;
     }
 
+    /// <summary>Whether removals of that size can be journaled. They may use all but what a checkpoint needs.</summary>
+    public bool HasForRemovals(long bytes) => freeBytes() is not { } free || free >= bytes + BytesKept;
+
     /// <summary>A call has deleted keys; one tells at a time.</summary>
     public void NoteDelete() => Volatile.Write(ref _deletes, _deletes + 1);
 

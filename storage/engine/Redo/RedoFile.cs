@@ -14,6 +14,7 @@ namespace Marekvs.Storage.Engine.Redo;
 /// frame                 length u32 | low half of XxHash3(body) u32 | body
 /// body                  kind u8 | klen varint | stored name | content, see RedoFrameKind
 /// </code>
+/// The last mark belongs to no key. It is 2 if the command only removes data.
 /// Version 4 lacks Range frames, 3 also the Update operation, and 2 also those on long values.
 /// "MKVREDO1" is also followed by 64 marks, without their number.
 /// </summary>
@@ -25,6 +26,7 @@ internal sealed class RedoFile : IDisposable
     private const int MagicBytes = 8;
     private const int MarksMin = 64;
     private const int FrameHeaderBytes = 8;
+    private const byte FreesSpaceMark = 2;
 
     private readonly RecordWriter _frame = new(kept: Limits.LargeKeyBytes);
     private readonly Dictionary<byte[], int> _indexes = new(BytesComparer.Instance);
@@ -42,11 +44,16 @@ internal sealed class RedoFile : IDisposable
 
     public long Length { get; private set; }
 
+    /// <summary>Whether the command only removes data, and so may use the disk's reserve, also after a restart.</summary>
+    public bool FreesSpace => _marks[^1] == FreesSpaceMark;
+
     /// <param name="path">Without an extension.</param>
     /// <param name="names">The number of keys that the command names. It may write a few of them in a second database.</param>
-    public static RedoFile Create(string path, int names)
+    /// <param name="freesSpace">See <see cref="FreesSpace"/>.</param>
+    public static RedoFile Create(string path, int names, bool freesSpace)
     {
         var file = new RedoFile(path + DraftExtension, FileMode.Create) { _marks = new byte[MarksMin + names] };
+        file._marks[^1] = freesSpace ? FreesSpaceMark : (byte)0;
         file.Length = file.FirstFrame;
         return file;
     }
@@ -174,7 +181,7 @@ internal sealed class RedoFile : IDisposable
             return index;
         }
 
-        Invariant.That(Keys.Count < _marks.Length, "a sliced command writes only the keys that it names");
+        Invariant.That(Keys.Count < _marks.Length - 1, "a sliced command writes only the keys that it names");
         Keys.Add(key);
         return _indexes[key] = Keys.Count - 1;
     }

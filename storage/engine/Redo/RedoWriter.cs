@@ -76,7 +76,8 @@ internal sealed class RedoWriter(RedoFile file, int sliceBytes, DiskRoom room)
         frame.Operations.Clear();
         if (file.Length - _checkedAt >= Limits.BatchBytes)
         {
-            _checkedAt = room.Grant(file.Length) > 0 ? file.Length : throw new SliceRefusedException(RespErrors.DiskFull);
+            bool fits = file.FreesSpace ? room.HasForRemovals(file.Length) : room.Grant(file.Length) > 0;
+            _checkedAt = fits ? file.Length : throw new SliceRefusedException(RespErrors.DiskFull);
         }
     }
 

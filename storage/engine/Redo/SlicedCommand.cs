@@ -131,11 +131,6 @@ internal sealed class SlicedCommand(SliceServices services, Reservation reservat
     {
         try
         {
-            if (WriteRefusals.FreesSpace(request.Command))
-            {
-                _slices.NoteFreesSpace();
-            }
-
             for (int attempt = 1; !TryPrepare(request, path); attempt++)
             {
                 if (attempt == AttemptsMax)
@@ -224,7 +219,7 @@ internal sealed class SlicedCommand(SliceServices services, Reservation reservat
     private bool TryPrepare(SlicedRequest request, string path)
     {
         _file?.Dispose();
-        _file = RedoFile.Create(path, reservation.KeyCount);
+        _file = RedoFile.Create(path, reservation.KeyCount, WriteRefusals.FreesSpace(request.Command));
         try
         {
             HandlerRun run = default;
@@ -317,6 +312,11 @@ internal sealed class SlicedCommand(SliceServices services, Reservation reservat
     {
         reservation.Written = [.. file.Keys];
         reservation.Deleted = MarkDeleted;
+        if (file.FreesSpace)
+        {
+            _slices.NoteFreesSpace();
+        }
+
         _applier = new RedoApplier(file, _slices, new ResetBackpressure(services.Data, services.Context.Presence), services.SliceBytes);
     }
 
