@@ -85,8 +85,9 @@ internal sealed class CatchUp(IReplica replica, PartitionKeeper keeper)
         m.IsCompatible);
 
     /// <summary>Others that join. One that takes no part, as for a wrong clock, keeps nobody from serving for long.</summary>
+    /// <remarks>Nodes with full disks would wait for each other, and none would take the deletes that make room.</remarks>
     private IEnumerable<ushort> Joiners(ClusterView view, IEnumerable<PeerSession> sessions) => view.Members
-        .Where(m => keeper.TracksHoldings && m is { IsSelf: false, State: MemberState.Joining, IsCompatible: true })
+        .Where(m => keeper.TracksHoldings && replica.IsWritable && m is { IsSelf: false, State: MemberState.Joining, IsCompatible: true })
         .Select(m => m.Origin.Node)
         .Where(node => keeper.AwaitsUnreached || sessions.Any(s => s.Node == node && s is { HasReported: true, Sender.IsStreaming: true }));
 

@@ -78,6 +78,36 @@ public sealed class FullReplicaTests : IDisposable
         SampleData.AssertAllThere(recovered, Keys - Left, Left, ValueBytes);
     }
 
+    /// <summary>Each has writes that the other has no room for, so neither can catch up.</summary>
+    [TestMethod]
+    public async Task AllFull_WhenShardedAndRestarted_OneServesDeletes()
+    {
+        using NodeProcess first = await StartAsync("1", DirectoryOnDisk("first"), _seed, segment: "1mb", isSharded: true);
+        using NodeProcess second = await StartAsync("2", DirectoryOnDisk("second"), $"127.0.0.1:{_ports.Next()}", segment: "1mb", isSharded: true);
+        NodeProcess[] nodes = [first, second];
+        using (RespClient writer = first.Connect(), reader = second.Connect())
+        {
+            await AwaitServingAsync(writer, reader);
+        }
+
+        second.Kill();
+        await WriteAloneAsync(first, from: 0);
+        await second.RestartAsync();
+        await WriteAloneAsync(second, from: 100);
+        using (FileStream ballast = File.OpenWrite(_disk.Fill()))
+        {
+            ballast.SetLength(ballast.Length - (10 * 1024 * 1024));
+        }
+
+        await Task.WhenAll(nodes.Select(static node => node.RestartAsync()));
+
+        await Eventually.HoldsAsync("a node takes a flush", () => Array.Exists(nodes, static node =>
+        {
+            using RespClient client = node.Connect();
+            return !client.Call("FLUSHALL").IsError;
+        }));
+    }
+
     public void Dispose()
     {
         _roomy.Dispose();
@@ -94,12 +124,23 @@ public sealed class FullReplicaTests : IDisposable
     private static Task AwaitServingAsync(RespClient writer, RespClient reader) =>
         Eventually.HoldsAsync("both serve", () => !writer.Call("SET", "k", "").IsError && !reader.Call("GET", "k").IsError);
 
+    private static async Task WriteAloneAsync(NodeProcess node, int from)
+    {
+        using RespClient client = node.Connect();
+        await Eventually.HoldsAsync("it serves alone", () => !client.Call("SET", "k", "").IsError);
+
+        // More than half of a segment.
+        SampleData.Write(client, from, 7, ValueBytes);
+        node.Kill();
+    }
+
+    private string DirectoryOnDisk(string name) => Directory.CreateDirectory(_disk.File(name)).FullName;
+
     private Task<NodeProcess> StartPeerAsync() => StartAsync("1", _roomy.Path, _seed, segment: "8mb");
 
-    private Task<NodeProcess> StartReplicaAsync(string segment) =>
-        StartAsync("2", Directory.CreateDirectory(_disk.File("data")).FullName, $"127.0.0.1:{_ports.Next()}", segment);
+    private Task<NodeProcess> StartReplicaAsync(string segment) => StartAsync("2", DirectoryOnDisk("data"), $"127.0.0.1:{_ports.Next()}", segment);
 
-    private Task<NodeProcess> StartAsync(string id, string directory, string gossip, string segment) => NodeProcess.StartAsync(new NodeSettings
+    private Task<NodeProcess> StartAsync(string id, string directory, string gossip, string segment, bool isSharded = false) => NodeProcess.StartAsync(new()
     {
         DataDirectory = directory,
         RespAddress = $"127.0.0.1:{_ports.Next()}",
@@ -108,6 +149,7 @@ public sealed class FullReplicaTests : IDisposable
             ["MAREKVS_SEGMENT"] = segment,
             ["MAREKVS_STORAGE_COMPRESSION"] = "none",
             ["MAREKVS_CLUSTER"] = "gossip",
+            ["MAREKVS_PARTIAL"] = isSharded ? "true" : "false",
             ["MAREKVS_NODE_ID"] = id,
             ["MAREKVS_GOSSIP_ADDR"] = gossip,
             ["MAREKVS_MESH_ADDR"] = $"127.0.0.1:{_ports.Next()}",
