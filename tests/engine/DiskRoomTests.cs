@@ -31,6 +31,17 @@ public sealed class DiskRoomTests
     }
 
     [TestMethod]
+    public void Reserve_IsSharedByCachedKeysAndRemovals()
+    {
+        (_stored, _free) = (8 * Gigabyte, (Gigabyte / 2) + (Segment / 4) + DiskRoom.BytesKept);
+        Assert.AreEqual((0, true), (_room.Grant(1), _room.HasForCachedKeys));
+
+        _free--;
+
+        Assert.AreEqual((false, true, false), (_room.HasForCachedKeys, _room.HasForRemovals(Gigabyte / 2), _room.HasForRemovals(Gigabyte)));
+    }
+
+    [TestMethod]
     public void LittleRoom_MakesSegmentsSmall()
     {
         _room.NoteDelete();

@@ -239,6 +239,14 @@ internal sealed class LeaseHolder
             throw new RecordFormatException("a remote read returned the wrong key");
         }
 
+        if (!_replica.IsWritable && !fetch.Lease!.WantsLarge)
+        {
+            // The disk is full. Forward the command as for a large key, and leave the reserve to commands that cannot be forwarded.
+            TakeTooLarge(source, fetched.Id, now);
+            Conclude(message, now);
+            return;
+        }
+
         if (!IsBelieved(fetch.Key.Partition, fetched.Applied))
         {
             Doubt(source, fetch, now);

@@ -41,6 +41,11 @@ internal sealed class DiskRoom(Func<long?> freeBytes, Func<long> unstoredBytes, 
     /// the store need not write what is deleted by now.</summary>
     public bool HasLessToStore => Deletes > 0 && freeBytes() is { } free && free >= BytesToOpen && free < unstoredBytes() + BytesKept + _spareBytes;
 
+    /// <summary>Whether remote keys may be cached, which reading or deleting them needs. They get the first half of the headroom.</summary>
+    public bool HasForCachedKeys => freeBytes() is not { } free || free >= (2 * SmallBytes) + unstoredBytes() + BytesKept + (Headroom / 2);
+
+    private long Headroom => Math.Min(_storedBytes() / HeadroomShare, HeadroomBytesMax);
+
     private bool IsReclaimOwed => Deletes != Volatile.Read(ref _reclaimed);
 
     /// <summary>What the disk of a directory has left, if its file system tells.</summary>
@@ -71,7 +76,7 @@ internal sealed class DiskRoom(Func<long?> freeBytes, Func<long> unstoredBytes, 
     /// <returns>0 when there may be none.</returns>
     public long Grant(long bytesLeast)
     {
-        long headroom = Math.Min(_storedBytes() / HeadroomShare, HeadroomBytesMax);
+        long headroom = Headroom;
         foreach (long bytes in (ReadOnlySpan<long>)[Math.Max(segmentBytes, bytesLeast), Math.Max(SmallBytes, bytesLeast)])
         {
             if (Has(bytes, headroom))

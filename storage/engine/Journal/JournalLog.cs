@@ -140,6 +140,9 @@ internal sealed class JournalLog : IDisposable
     /// <summary>Whether the disk refused a sync: the journal takes nothing more until it is opened again.</summary>
     public bool HasFailed => _fault is not null;
 
+    /// <summary>Whether a cached remote key needs the disk's reserve, and may use it.</summary>
+    public bool LendsReserveToCache => IsTight && Room.HasForCachedKeys;
+
     /// <summary>Why the journal takes no more when <see cref="IsWritable"/> is false.</summary>
     public ReadOnlySpan<byte> Refusal => HasFailed ? RespErrors.SyncFailed : RespErrors.DiskFull;
 
@@ -206,7 +209,7 @@ internal sealed class JournalLog : IDisposable
     /// <param name="stamp">The newest stamp in it.</param>
     /// <param name="closed">Every write of the origin up to here is in it or before it.</param>
     /// <param name="origin">Who wrote.</param>
-    /// <param name="onlyDeletes">Whether it may take the last room.</param>
+    /// <param name="onlyDeletes">Whether it may use the disk's reserve: it deletes, or <see cref="LendsReserveToCache"/>.</param>
     /// <param name="mayWait">False for a thread that must not wait for the disk, or for another appender that does.</param>
     /// <param name="first">One more record, which precedes the others.</param>
     /// <returns>The position after it; -1 when there is no room, or <see cref="WouldWait"/>: nothing was written.</returns>

@@ -437,7 +437,7 @@ internal sealed class ChunkJoins(
         FindChanges(partition, chunk, mine, theirs);
         _lag.BeginRepair(entry, _newest);
         if (_changes.Count > 0 &&
-            journal.TryAppend(_body.Written, _changes.Count, _newest, Stamp.Zero, default, onlyDeletes: Shrinks(), first: _lag.Written) < 0)
+            journal.TryAppend(_body.Written, _changes.Count, _newest, Stamp.Zero, default, onlyDeletes: MayUseReserve(), first: _lag.Written) < 0)
         {
             return false;
         }
@@ -487,8 +487,9 @@ internal sealed class ChunkJoins(
         return true;
     }
 
-    /// <summary>Whether the changes leave fewer records, and so may use the disk's reserve. A removal may update metadata too.</summary>
-    private bool Shrinks() => _changes.Count(static change => change.State.IsVisible) < _replaced.Count(static state => state.IsVisible);
+    /// <summary>Whether the changes are accepted on a full disk. Removals are, even if they update metadata too.</summary>
+    private bool MayUseReserve() => (_isCached && journal.LendsReserveToCache) ||
+        _changes.Count(static change => change.State.IsVisible) < _replaced.Count(static state => state.IsVisible);
 
     /// <summary>Walks the records of both sides in the order of their suffixes.</summary>
     private void FindChanges(ushort partition, in KeyChunk chunk, List<StoredElement> mine, VersionVector theirs)

@@ -62,7 +62,8 @@ internal sealed class ValuePartJoins(
     private bool TryCommit(int token, KeyEntry entry, ChangeCause cause, Action apply)
     {
         JournalEntry.EndRecord(_body, token);
-        if (journal.TryAppend(_body.Written, 1, Stamp.Zero, Stamp.Zero, default) < 0)
+        bool usesReserve = !context.Presence.IsWhole(entry.Partition) && journal.LendsReserveToCache;
+        if (journal.TryAppend(_body.Written, 1, Stamp.Zero, Stamp.Zero, default, onlyDeletes: usesReserve) < 0)
         {
             return false;
         }

@@ -12,9 +12,6 @@ public sealed class FullDiskSliceTests : IDisposable
     private const int Elements = 60_000;
     private const int Left = 10;
 
-    /// <summary>Too little for other writes.</summary>
-    private const int FreeBytes = 18 * 1024 * 1024;
-
     private readonly ReservedPorts _ports = new();
     private readonly MemoryDisk _disk = new(megabytes: 200);
 
@@ -28,7 +25,7 @@ public sealed class FullDiskSliceTests : IDisposable
         using RespClient client = node.Connect(), other = peer.Connect();
         await Eventually.HoldsAsync("both serve", () => !client.Call("SET", "k", "").IsError && !other.Call("GET", "k").IsError);
         Add(client, "HINCRBY big {0} 1");
-        await FillAsync(client);
+        await _disk.FillToReserveAsync(client);
 
         Assert.AreEqual(":1", SampleData.Answer(client.Call("DEL", "big")));
 
@@ -52,7 +49,7 @@ public sealed class FullDiskSliceTests : IDisposable
         node.Kill();
         await node.RestartAsync();
         using RespClient client = node.Connect();
-        await FillAsync(client);
+        await _disk.FillToReserveAsync(client);
 
         client.Send(Removal(remove));
         if (crashes)
@@ -90,21 +87,6 @@ public sealed class FullDiskSliceTests : IDisposable
         }
 
         Assert.IsFalse(client.Call("SAVE").IsError);
-    }
-
-    private async Task FillAsync(RespClient client)
-    {
-        // Each checkpoint frees some of the journal, so the ballast grows until a write is refused just after one.
-        using FileStream ballast = File.OpenWrite(_disk.File("ballast"));
-        await Eventually.HoldsAsync("the disk is full", () =>
-        {
-            client.Call("SAVE");
-            long excess = new DriveInfo(_disk.Path).AvailableFreeSpace - FreeBytes;
-            ballast.SetLength(ballast.Length + Math.Min(0, excess));
-            ballast.Write(new byte[Math.Max(0, excess)]);
-            ballast.Flush();
-            return Enumerable.Range(0, 200).TakeWhile(_ => !client.Call("SET", "filler", SampleData.Value(0, 100_000)).IsError).Count() == 0;
-        });
     }
 
     private string DataDirectory() => Directory.CreateDirectory(_disk.File("data")).FullName;

@@ -370,27 +370,9 @@ public sealed class FullDiskTests
     private static Task RemoveAsync(RespClient client, string[] command) =>
         Eventually.HoldsAsync($"{command[0]} is accepted", () => !client.Call(command).IsError);
 
-    /// <summary>Waits until a write is taken, and checks the data then. A node whose store has met the full disk starts
-    /// anew some time after there is room, which ends its connections.</summary>
+    /// <summary>Waits until a write is taken, and checks the data then.</summary>
     private static Task RecoversAsync(NodeProcess node, Func<RespClient, bool> write, Action<RespClient> check) =>
-        Eventually.HoldsAsync("writes are taken again", () =>
-        {
-            try
-            {
-                using RespClient client = node.Connect();
-                if (!write(client))
-                {
-                    return false;
-                }
-
-                check(client);
-                return true;
-            }
-            catch (Exception e) when (e is IOException or System.Net.Sockets.SocketException)
-            {
-                return false;
-            }
-        });
+        Reconnecting.HoldsAsync("writes are taken again", node, write, check);
 
     /// <returns>How many keys, counted from 0, are acknowledged.</returns>
     private static int WriteUntilRefused(RespClient client, int from)

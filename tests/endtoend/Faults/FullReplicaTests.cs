@@ -57,10 +57,10 @@ public sealed class FullReplicaTests : IDisposable
         using (RespClient reader = replica.Connect())
         {
             await AwaitServingAsync(writer, reader);
-            SampleData.Write(writer, 0, Keys, ValueBytes);
-            await Eventually.HoldsAsync("the replica's disk is full", () => IsFull(reader));
         }
 
+        SampleData.Write(writer, 0, Keys, ValueBytes);
+        await Reconnecting.HoldsAsync("the replica's disk is full", replica, IsFull);
         if (restarts)
         {
             replica.Kill();
@@ -69,21 +69,19 @@ public sealed class FullReplicaTests : IDisposable
 
         Assert.AreEqual(Keys - Left, writer.Call(["DEL", .. Enumerable.Range(0, Keys - Left).Select(SampleData.Key)]).Integer);
 
-        await Eventually.HoldsAsync("the replica has caught up", TimeSpan.FromMinutes(3), () =>
-        {
-            using RespClient reader = replica.Connect();
-            return reader.Call("DBSIZE") is { IsError: false, Integer: Left + 1 } && !IsFull(reader);
-        });
-        using RespClient recovered = replica.Connect();
-        SampleData.AssertAllThere(recovered, Keys - Left, Left, ValueBytes);
+        await Reconnecting.HoldsAsync(
+            "the replica has caught up",
+            replica,
+            static reader => reader.Call("DBSIZE") is { IsError: false, Integer: Left + 1 } && !IsFull(reader),
+            static reader => SampleData.AssertAllThere(reader, Keys - Left, Left, ValueBytes));
     }
 
     /// <summary>Each has writes that the other has no room for, so neither can catch up.</summary>
     [TestMethod]
     public async Task AllFull_WhenShardedAndRestarted_OneServesDeletes()
     {
-        using NodeProcess first = await StartAsync("1", DirectoryOnDisk("first"), _seed, segment: "1mb", isSharded: true);
-        using NodeProcess second = await StartAsync("2", DirectoryOnDisk("second"), $"127.0.0.1:{_ports.Next()}", segment: "1mb", isSharded: true);
+        using NodeProcess first = await StartAsync("1", DirectoryOnDisk("first"), _seed, segment: "1mb", replicas: 2);
+        using NodeProcess second = await StartAsync("2", DirectoryOnDisk("second"), $"127.0.0.1:{_ports.Next()}", segment: "1mb", replicas: 2);
         NodeProcess[] nodes = [first, second];
         using (RespClient writer = first.Connect(), reader = second.Connect())
         {
@@ -106,6 +104,22 @@ public sealed class FullReplicaTests : IDisposable
             using RespClient client = node.Connect();
             return !client.Call("FLUSHALL").IsError;
         }));
+    }
+
+    /// <summary>Each key has one owner, and each node has about half of them.</summary>
+    [TestMethod]
+    public async Task AllFull_WhenSharded_RemoteKeysCanBeReadAndDeleted()
+    {
+        const int Keys = 200;
+        using NodeProcess first = await StartAsync("1", DirectoryOnDisk("first"), _seed, segment: "8mb", replicas: 1);
+        using NodeProcess second = await StartAsync("2", DirectoryOnDisk("second"), $"127.0.0.1:{_ports.Next()}", segment: "8mb", replicas: 1);
+        using RespClient writer = first.Connect(), client = second.Connect();
+        await AwaitServingAsync(writer, client);
+        SampleData.Write(writer, 0, Keys, valueBytes: 4000);
+        await _disk.FillToReserveAsync(writer, client);
+
+        SampleData.AssertAllThere(client, 0, Keys, valueBytes: 4000);
+        Assert.AreEqual($":{Keys}", SampleData.Answer(client.Call(["DEL", .. Enumerable.Range(0, Keys).Select(SampleData.Key)])));
     }
 
     public void Dispose()
@@ -140,7 +154,7 @@ public sealed class FullReplicaTests : IDisposable
 
     private Task<NodeProcess> StartReplicaAsync(string segment) => StartAsync("2", DirectoryOnDisk("data"), $"127.0.0.1:{_ports.Next()}", segment);
 
-    private Task<NodeProcess> StartAsync(string id, string directory, string gossip, string segment, bool isSharded = false) => NodeProcess.StartAsync(new()
+    private Task<NodeProcess> StartAsync(string id, string directory, string gossip, string segment, int? replicas = null) => NodeProcess.StartAsync(new()
     {
         DataDirectory = directory,
         RespAddress = $"127.0.0.1:{_ports.Next()}",
@@ -149,7 +163,8 @@ public sealed class FullReplicaTests : IDisposable
             ["MAREKVS_SEGMENT"] = segment,
             ["MAREKVS_STORAGE_COMPRESSION"] = "none",
             ["MAREKVS_CLUSTER"] = "gossip",
-            ["MAREKVS_PARTIAL"] = isSharded ? "true" : "false",
+            ["MAREKVS_PARTIAL"] = replicas is null ? "false" : "true",
+            ["MAREKVS_REPLICAS"] = $"{replicas ?? 2}",
             ["MAREKVS_NODE_ID"] = id,
             ["MAREKVS_GOSSIP_ADDR"] = gossip,
             ["MAREKVS_MESH_ADDR"] = $"127.0.0.1:{_ports.Next()}",

@@ -1,3 +1,4 @@
+using Marekvs.EndToEnd.Wire;
 using Marekvs.Testing;
 
 namespace Marekvs.EndToEnd.Processes;
@@ -49,6 +50,24 @@ internal sealed class MemoryDisk : IDisposable
         {
             return path;
         }
+    }
+
+    /// <summary>Leaves nodes with journal segments of 8 MB a part of their reserve, and no room for other writes.</summary>
+    public async Task FillToReserveAsync(params RespClient[] nodes)
+    {
+        const int FreeBytes = 18 * 1024 * 1024;
+        using FileStream ballast = System.IO.File.OpenWrite(File("ballast"));
+
+        // Each checkpoint frees some of the journal, so this repeats until a write is refused just after one.
+        await Eventually.HoldsAsync("the disk is full", () =>
+        {
+            Array.ForEach(nodes, static node => node.Call("SAVE"));
+            long excess = new DriveInfo(Path).AvailableFreeSpace - FreeBytes;
+            ballast.SetLength(ballast.Length + Math.Min(0, excess));
+            ballast.Write(new byte[Math.Max(0, excess)]);
+            ballast.Flush();
+            return nodes.Sum(static node => Enumerable.Range(0, 200).TakeWhile(_ => !node.Call("SET", "filler", SampleData.Value(0, 100_000)).IsError).Count()) == 0;
+        });
     }
 
     public void Dispose()
