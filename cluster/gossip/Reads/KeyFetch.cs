@@ -59,6 +59,9 @@ internal sealed class OwnerQuestion(KeyFetch fetch, LeaseSource owner, long aske
 
     public long AskedAt => askedAt;
 
+    /// <summary>Whether the waiting calls can be forwarded instead.</summary>
+    public bool SkipsLarge { get; init; }
+
     /// <summary>The owner's when it was asked.</summary>
     public int Epoch { get; } = owner.Epoch;
 

@@ -239,7 +239,7 @@ internal sealed class LeaseHolder
             throw new RecordFormatException("a remote read returned the wrong key");
         }
 
-        if (!_replica.IsWritable && !fetch.Lease!.WantsLarge)
+        if (question.SkipsLarge && !_replica.IsWritable)
         {
             // The disk is full. Forward the command as for a large key, and leave the reserve to commands that cannot be forwarded.
             TakeTooLarge(source, fetched.Id, now);

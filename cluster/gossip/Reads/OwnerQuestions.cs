@@ -268,8 +268,10 @@ internal sealed class OwnerQuestions(
         FetchScope scope = fetch.Lease is null ? FetchScope.Partition
             : hash == 0 ? FetchScope.Key
             : FetchScope.KeyUnlessSame;
+        bool skipsLarge = owner.SendsNotes && fetch.Lease is { WantsLarge: false } && !replica.Copies.IsAwaited(fetch.Key.Partition, fetch.Key.Name);
         _asked.Add(id, new OwnerQuestion(fetch, owner, now)
         {
+            SkipsLarge = skipsLarge,
             HasPastOf = partitions.HasOwnPast(owner.Node, fetch.Key.Partition) ? replica.Origin : null,
         });
         fetch.Asked.Add(id);
@@ -282,7 +284,7 @@ internal sealed class OwnerQuestions(
         var message = new FetchMessage(id, scope, hash, fetch.Key)
         {
             IsReadOnly = owner.SendsNotes && fetch.Lease is { WantsPermit: false },
-            SkipsLarge = owner.SendsNotes && fetch.Lease is { WantsLarge: false } && !replica.Copies.IsAwaited(fetch.Key.Partition, fetch.Key.Name),
+            SkipsLarge = skipsLarge,
         };
         var outgoing = new Outgoing(owner.Node, Lane.Prompt, message.Write());
         if (fetch.Lease is { HasBlindWrite: true })
