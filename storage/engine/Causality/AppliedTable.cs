@@ -239,7 +239,8 @@ internal sealed class AppliedTable
     {
         lock (_lock)
         {
-            if (floor <= _base[origin])
+            // A lower floor, as of a refused entry, would let partitions count the writes that the open gap has left out.
+            if (floor <= _base[origin] || floor < _gaps.GetValueOrDefault(origin).Floor)
             {
                 return;
             }

@@ -30,6 +30,10 @@ public sealed class OwnershipTests
         Assert.IsEmpty(failures, string.Join('\n', failures));
     }
 
+    /// <summary>A replica refuses a rename, and its writer's journal has moved on when the stream begins again.</summary>
+    [TestMethod]
+    public void RefusedRename_WithinALargerGap_LosesNoOtherWrite() => Assert.IsNull(MovingRun.Run(83, watched: null, renames: true).Fault);
+
     /// <summary>One seed in 250 spreads its keys over all partitions, which the default range does not reach.</summary>
     [TestMethod]
     public void Seed_WithAllPartitions_LosesNothing() => Assert.IsNull(MovingRun.Run(250).Fault);
