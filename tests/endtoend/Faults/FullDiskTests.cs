@@ -372,7 +372,7 @@ public sealed class FullDiskTests
 
     /// <summary>Waits until a write is taken, and checks the data then.</summary>
     private static Task RecoversAsync(NodeProcess node, Func<RespClient, bool> write, Action<RespClient> check) =>
-        Reconnecting.HoldsAsync("writes are taken again", node, write, check);
+        Reconnecting.HoldsAsync("writes are taken again", Eventually.Patience, node, write, check);
 
     /// <returns>How many keys, counted from 0, are acknowledged.</returns>
     private static int WriteUntilRefused(RespClient client, int from)

@@ -37,10 +37,11 @@ public sealed class FullReplicaTests : IDisposable
             Enumerable.Range(0, 2000).ToList().ForEach(_ => writer.Call("SET", "k", ""));
             return IsFull(reader);
         });
+        Assert.AreEqual(5, reader.Call("DBSIZE").Integer);
 
         Run(writer, deletes);
 
-        await Eventually.HoldsAsync("the replica has deleted them", 2 * Eventually.Patience, () =>
+        await Eventually.HoldsAsync("the replica has deleted them", () =>
             reader.Call("DBSIZE").Integer == keysLeft && reader.Call("HEXISTS", "partly", "b").Integer == 0);
     }
 
@@ -60,7 +61,7 @@ public sealed class FullReplicaTests : IDisposable
         }
 
         SampleData.Write(writer, 0, Keys, ValueBytes);
-        await Reconnecting.HoldsAsync("the replica's disk is full", replica, IsFull);
+        await Reconnecting.HoldsAsync("the replica's disk is full", Eventually.Patience, replica, IsFull);
         if (restarts)
         {
             replica.Kill();
@@ -71,6 +72,7 @@ public sealed class FullReplicaTests : IDisposable
 
         await Reconnecting.HoldsAsync(
             "the replica has caught up",
+            2 * Eventually.Patience,
             replica,
             static reader => reader.Call("DBSIZE") is { IsError: false, Integer: Left + 1 } && !IsFull(reader),
             static reader => SampleData.AssertAllThere(reader, Keys - Left, Left, ValueBytes));

@@ -8,8 +8,8 @@ namespace Marekvs.EndToEnd.Faults;
 internal static class Reconnecting
 {
     /// <summary>Asks on a new connection each time until the answer is yes, and then runs a check on that connection.</summary>
-    public static Task HoldsAsync(string what, NodeProcess node, Func<RespClient, bool> holds, Action<RespClient>? check = null) =>
-        Eventually.HoldsAsync(what, 2 * Eventually.Patience, () =>
+    public static Task HoldsAsync(string what, TimeSpan within, NodeProcess node, Func<RespClient, bool> holds, Action<RespClient>? check = null) =>
+        Eventually.HoldsAsync(what, within, () =>
         {
             try
             {
