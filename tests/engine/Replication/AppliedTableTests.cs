@@ -122,7 +122,7 @@ public sealed class AppliedTableTests
         {
             var partition = (ushort)random.Next(Partitions);
             Origin writer = Writers[random.Next(Writers.Length)];
-            switch (random.Next(21))
+            switch (random.Next(23))
             {
                 case < 6:
                     _journals[writer].Add((partition, new Stamp(++_clock)));
@@ -154,6 +154,9 @@ public sealed class AppliedTableTests
                     break;
                 case 19:
                     CompareAttached();
+                    break;
+                case 20 or 21:
+                    Refuse(writer);
                     break;
                 default:
                     Compare(partition);
@@ -229,14 +232,27 @@ public sealed class AppliedTableTests
             _filters[writer] = filter;
         }
 
-        /// <summary>The stream goes on at the end of the journal.</summary>
+        /// <summary>The stream skips entries. Its floor is only an upper bound for them, so entries below it may follow.</summary>
         private void Jump(Origin writer)
         {
             if (_cursors[writer] < _journals[writer].Count)
             {
                 Table.OpenGap(writer, new Stamp(_clock));
                 Table.Begin(writer, new StreamFilter(_filters[writer], new Stamp(_clock)), _filters[writer], new Stamp(_clock));
-                _cursors[writer] = _journals[writer].Count;
+                _cursors[writer] = random.Next(_cursors[writer], _journals[writer].Count) + 1;
+            }
+        }
+
+        /// <summary>The next entry, or one that is delivered again, is left to repair.</summary>
+        private void Refuse(Origin writer)
+        {
+            int at = random.Next(2) == 0 ? _cursors[writer] : random.Next(_cursors[writer] + 1);
+            if (at < _journals[writer].Count)
+            {
+                Stamp refused = _journals[writer][at].Stamp;
+                Table.RaiseFloors(writer, refused);
+                Table.OpenGap(writer, refused);
+                _cursors[writer] = Math.Max(_cursors[writer], at + 1);
             }
         }
 
