@@ -286,7 +286,8 @@ internal sealed class MovingWorkload(MovingCluster cluster, Random random)
         Change(node, value is null ? ["DEL", key] : ["SET", key, value], _ =>
         {
             _registers[key] = value;
-            if (!IsStrict && cluster.Of(node).WasWiped)
+            bool isBlindDelete = value is null && !node.Keyspace.Context.Cluster.LocksWrites;
+            if ((!IsStrict || isBlindDelete) && cluster.Of(node).WasWiped)
             {
                 // Neither it nor anybody in reach may know what it wrote before.
                 _registers.Remove(key);
