@@ -249,6 +249,8 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
     /// <inheritdoc/>
     public ReplicaStart Start { get; }
 
+    Stamp IReplica.ClosedAtStart => _incarnations.ClosedAtOpen;
+
     /// <inheritdoc/>
     public IJournalSource Journal => _journalReader;
 

@@ -165,7 +165,7 @@ internal sealed class SimulatedNode : IDisposable
 
         // It works before there is a cluster.
         Keyspace.TickAsync().GetAwaiter().GetResult();
-        Replicator.TakeSafeIncarnation(_keyspace, _random);
+        IncarnationGuard.Start(_keyspace, _random);
         var outbox = new Queue<Outgoing>();
         Keeper = new PartitionKeeper(_keyspace, _options.Ownership with { Keeps = Keeps ?? _options.Ownership.Keeps }, outbox);
         Reader = new LateReader();

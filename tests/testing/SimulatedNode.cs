@@ -56,7 +56,7 @@ public sealed class SimulatedNode
         IStore store = new MemoryProvider().Open(
             new StorageContext(Directory.CreateDirectory(Path.Combine(directory, "store")).FullName, DefaultsOf([]), NullLogger.Instance));
         Keyspace = Keyspace.Open(options, store, registry.Types, time, random, NullLogger.Instance);
-        Replicator.TakeSafeIncarnation(Keyspace, random);
+        IncarnationGuard.Start(Keyspace, random);
         var outbox = new Queue<Outgoing>();
         var keeper = new PartitionKeeper(Keyspace, new OwnershipOptions(), outbox) { IsSettled = true };
         var replicator = new Replicator(Keyspace, keeper, new ReplicationOptions(), random, outbox);

@@ -39,6 +39,9 @@ public interface IReplica
     /// <summary>How the node came to its data.</summary>
     ReplicaStart Start { get; }
 
+    /// <summary>Up to when the data that the node started with has its own writes.</summary>
+    Stamp ClosedAtStart => Applied[Origin];
+
     /// <summary>False while its journal refuses writes, as on a full disk.</summary>
     bool IsWritable => true;
 

@@ -50,6 +50,7 @@ internal sealed class PartitionKeeper : IPeerProtocol
     {
         (_replica, _options) = (replica, options);
         _holdings = replica.Holdings;
+        IsOriginUnconfirmed = replica.Start == ReplicaStart.Clean;
         _incoming = new IncomingTransfers(replica, options);
         _outgoing = new OutgoingTransfers(replica, options);
         _freshStarts = new FreshStarts(replica, options);
@@ -125,6 +126,9 @@ internal sealed class PartitionKeeper : IPeerProtocol
 
     /// <summary>Whether what this node lacks comes by a bulk load: meanwhile none of it is held or given up.</summary>
     public bool IsLoading { get; set; }
+
+    /// <summary>Whether a member may have writes of this origin that are missing here. Meanwhile the node neither serves nor replicates.</summary>
+    public bool IsOriginUnconfirmed { get; set; }
 
     /// <summary>What a node that began empty has to bring in; null until that is known.</summary>
     public PartitionSet? Lacking => !IsSettled ? null : !IsPartial ? _options.Partitions : _begunAt is null ? null : _incoming.Partitions;
@@ -263,7 +267,7 @@ internal sealed class PartitionKeeper : IPeerProtocol
     {
         PartitionSet held = _holdings.Held;
         bool lacksOwn = held.Except(Holding.Whole).Members.Any(partition => !_holdings.IsWhole(partition, []));
-        _freshStarts.Look(lacksOwn || _peers.Regional.Any(peer => peer.IsHollowBeyond(held)), now);
+        _freshStarts.Look(!IsOriginUnconfirmed && (lacksOwn || _peers.Regional.Any(peer => peer.IsHollowBeyond(held))), now);
     }
 
     /// <summary>Finds out what the owners of the partitions not held here have of what this node wrote there.</summary>
@@ -453,7 +457,7 @@ internal sealed class PartitionKeeper : IPeerProtocol
             peer.IsRepairRequested = peer.IsRepairRequested && !(peer.IsConnected && peer.IsCompared(_holdings.Held));
         }
 
-        if (!TracksHoldings || _view is null || !IsSettled || now < _lookAt)
+        if (!TracksHoldings || _view is null || !IsSettled || IsOriginUnconfirmed || now < _lookAt)
         {
             return;
         }

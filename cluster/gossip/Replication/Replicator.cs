@@ -16,15 +16,8 @@ internal sealed class Replicator(
     IReplica replica, PartitionKeeper keeper, ReplicationOptions options, Random random, Queue<Outgoing> outbox)
     : IPeerProtocol, IStreamProgress
 {
-    /// <summary>No node gets here by starting again and again; who says so wants it to run out of incarnations.</summary>
-    private const int IncarnationMax = 60_000;
-
-    // Two lives of a node that know nothing of each other, one restored from a copy, would take the same next number if
-    // the step were not left to chance.
-    private const int UncleanStepMax = 16;
-    private const int LostStepMax = 1024;
-
     private readonly BulkBudget _budget = new(options.BulkBytesPerSecond);
+    private readonly IncarnationGuard _incarnation = new(replica, keeper, random);
     private readonly Dictionary<ushort, PeerSession> _sessions = [];
     private readonly RecordWriter _message = new();
     private PeerSession[] _ordered = [];
@@ -39,9 +32,6 @@ internal sealed class Replicator(
 
     // Null until the first view. Without one, the node would take itself for alone, and discard what its peers still need.
     private long? _activeAt;
-
-    // An incarnation taken in this life of which nobody has heard: whoever knows it knows of another life.
-    private Origin _untold = replica.Start == ReplicaStart.Clean ? default : replica.Origin;
 
     /// <summary>Unless one is given, this thread reads.</summary>
     public BackgroundReader Background { get; init; } = static read =>
@@ -83,26 +73,6 @@ internal sealed class Replicator(
     /// <summary>Whether a peer is to be told as soon as what it sent is on disk.</summary>
     public bool AwaitsDisk => _ordered.Any(session => session is { IsConnected: true, Receiver.AwaitsDisk: true });
 
-    /// <summary>Makes sure that this node never writes under a number it may have written more under than it has.
-    /// </summary>
-    /// <param name="replica">The node.</param>
-    /// <param name="random">Where chance comes from.</param>
-    public static void TakeSafeIncarnation(IReplica replica, Random random)
-    {
-        // Whoever lost all does not know what it used; peers that know better will say so.
-        const int NewIncarnationMax = 30_000;
-        switch (replica.Start)
-        {
-            case ReplicaStart.New:
-                replica.TakeIncarnation((ushort)random.Next(2, NewIncarnationMax), isComplete: false);
-                break;
-            case ReplicaStart.Unclean:
-                int step = random.Next(1, UncleanStepMax);
-                replica.TakeIncarnation(checked((ushort)(replica.Origin.Incarnation + step)), isComplete: false);
-                break;
-        }
-    }
-
     /// <summary>Whether this node may go: every connected successor has what it has to tell, and no owner of that is out of reach.
     /// </summary>
     public bool IsTakenIn => _ordered.Where(session => keeper.IsSuccessor(session.Node)).All(session =>
@@ -135,6 +105,7 @@ internal sealed class Replicator(
             SessionOf(node, now);
         }
 
+        _incarnation.Follow(view);
         Load.Follow(view);
         Regions.Follow(view, _sessions, now);
         UpdateWriters();
@@ -240,6 +211,7 @@ internal sealed class Replicator(
             Regions.Update(now);
         }
 
+        _incarnation.Tick(now);
         Stability.Advance();
         Load.Tick(_ordered, now);
         long retained = long.MaxValue;
@@ -301,6 +273,12 @@ internal sealed class Replicator(
 
     private void Pump(PeerSession session, long now)
     {
+        if (_incarnation.IsUnconfirmed && _joining.Contains(replica.Origin.Node) && _serving.Contains(session.Node))
+        {
+            // After a status, the peer's clients would wait for this node's stream.
+            return;
+        }
+
         JournalCursor end = replica.Journal.End;
 
         // A migration waits for reports, and sharded nodes of earlier versions take an idle stream for a lost one.
@@ -329,16 +307,16 @@ internal sealed class Replicator(
             Send(session, Lane.Prompt, _message.ToArray());
         }
 
-        if (!session.HasReported)
+        if (!session.HasReported || _incarnation.IsUnconfirmed)
         {
-            // It may know that this node's number was used before, for writes this node has lost.
+            // It, or another member, may have writes of this origin that this node has lost.
             return;
         }
 
         Send(session, Lane.Prompt, Load.PausesStreams && session.Receiver.HasBegun ? null : session.Receiver.Next(now));
         while (session.Sender.Next(now) is { } batch)
         {
-            _untold = default;
+            _incarnation.NoteTold();
             Send(session, Lane.Prompt, batch);
         }
 
@@ -476,7 +454,7 @@ internal sealed class Replicator(
                 break;
             case MessageKind.Buckets:
                 BucketsMessage buckets = BucketsMessage.Read(ref reader, message);
-                if (TryNoticeOwnPast(buckets.Applied))
+                if (_incarnation.TryCheck(session.Node, buckets.Applied))
                 {
                     Send(session, Lane.Bulk, Load.DownloadFrom(session.Node)?.Take(buckets, now));
                     session.Comparison.Take(buckets, now);
@@ -504,7 +482,7 @@ internal sealed class Replicator(
     {
         ApplyJob job = session.Server.Prepare(roots, at =>
         {
-            _untold = default;
+            _incarnation.NoteTold();
             var differing = new List<ushort>();
             foreach (byte[] answer in session.Server.Answer(roots, differing))
             {
@@ -515,7 +493,8 @@ internal sealed class Replicator(
         });
 
         // A bulk load has stopped the streams, and its download would wait behind this message.
-        session.Comparison.Applies.Post(keeper.IsLoading ? job with { NeedsPause = false, IsReady = null } : job, now);
+        job = keeper.IsLoading ? job with { NeedsPause = false, IsReady = null } : job;
+        session.Comparison.Applies.Post(job with { IsReady = () => !_incarnation.IsUnconfirmed && job.IsReady?.Invoke() != false }, now);
     }
 
     private void TakeBegin(PeerSession session, BeginMessage begin, long now) =>
@@ -547,7 +526,7 @@ internal sealed class Replicator(
             return;
         }
 
-        if (!TryNoticeOwnPast(status.Applied))
+        if (!_incarnation.TryCheck(session.Node, status.Applied))
         {
             return;
         }
@@ -567,38 +546,6 @@ internal sealed class Replicator(
         {
             Stability.Hear(status);
         }
-    }
-
-    /// <summary>A peer has of this node what this node has not: data is missing here, and what is written from now on
-    /// must not be taken for what was written then.</summary>
-    /// <returns>False if the new incarnation has to wait. The message is then treated as lost.</returns>
-    private bool TryNoticeOwnPast(VersionVector applied)
-    {
-        Origin self = replica.Origin;
-        int newest = 0;
-        bool isReused = false;
-        foreach ((Origin origin, Stamp stamp) in applied.Entries)
-        {
-            if (origin.Node == self.Node &&
-                (origin.Incarnation > self.Incarnation || (origin == self && (self == _untold || stamp > replica.Applied[self]))))
-            {
-                newest = Math.Max(newest, origin.Incarnation);
-                isReused |= origin == self;
-            }
-        }
-
-        if (newest > IncarnationMax)
-        {
-            throw new RecordFormatException($"this node was never in incarnation {newest}");
-        }
-
-        if (newest > 0 && replica.TryStartIncarnation((ushort)(newest + random.Next(1, LostStepMax)), isComplete: !isReused))
-        {
-            _untold = replica.Origin;
-            return true;
-        }
-
-        return newest == 0;
     }
 
     private void UpdateWriters() => ConnectedWriters =

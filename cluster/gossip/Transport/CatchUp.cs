@@ -40,7 +40,7 @@ internal sealed class CatchUp(IReplica replica, PartitionKeeper keeper)
     /// <returns>Whether it is done just now.</returns>
     public bool Look(ClusterView view, IEnumerable<PeerSession> sessions)
     {
-        if (IsDone || keeper.IsLoading)
+        if (IsDone || keeper.IsLoading || keeper.IsOriginUnconfirmed)
         {
             return false;
         }

@@ -84,7 +84,7 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
     public ReplicationDriver(ClusterContext context, GossipSettings settings, ClusterIdentity identity, ClusterSecret secret)
     {
         (_context, _settings, _identity) = (context, settings, identity);
-        Replicator.TakeSafeIncarnation(context.Replica, context.Random);
+        IncarnationGuard.Start(context.Replica, context.Random);
         var outbox = new Queue<Outgoing>();
         _budget = new PeerBudget(context.HeapBytes);
         _undelivered = new UndeliveredMessages(_budget);

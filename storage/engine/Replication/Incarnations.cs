@@ -10,7 +10,8 @@ namespace Marekvs.Storage.Engine.Replication;
 internal sealed class Incarnations(
     CausalContext context, ShardLocks locks, JournalLog journal, IncarnationStarts starts, CopyStamps copies)
 {
-    private Stamp _closedAtOpen;
+    /// <summary>Up to when the node had its own writes when it was opened.</summary>
+    public Stamp ClosedAtOpen { get; private set; }
 
     /// <summary>Where the journal ended when the node was opened.</summary>
     public long EndAtOpen { get; private set; }
@@ -18,7 +19,7 @@ internal sealed class Incarnations(
     /// <summary>The node is open: what it writes next is new.</summary>
     public void Open()
     {
-        _closedAtOpen = context.Applied.BaseOf(context.Origin);
+        ClosedAtOpen = context.Applied.BaseOf(context.Origin);
         EndAtOpen = Math.Max(journal.End, JournalSegment.HeaderBytes);
         context.Applied.BeginOwn(context.Origin, context.Clock.Last);
     }
@@ -39,7 +40,7 @@ internal sealed class Incarnations(
             }
 
             // Only what was known of the old origin at the start is surely complete after a loss.
-            Stamp closed = isComplete ? context.ClosedStamp() : _closedAtOpen;
+            Stamp closed = isComplete ? context.ClosedStamp() : ClosedAtOpen;
             context.Applied.RaiseStream(old, closed);
             if (!isComplete)
             {

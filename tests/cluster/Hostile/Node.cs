@@ -31,7 +31,7 @@ internal sealed class Node : IRoutingSink, IAsyncDisposable
             new HyperLogLogModule(), new SetsModule(), new ListsModule(), new ZsetsModule(), new StreamsModule(),
             new FlushModule());
         Site.Cluster.IsAlone = false;
-        Replicator.TakeSafeIncarnation(Site.Keyspace, new Random(number));
+        IncarnationGuard.Start(Site.Keyspace, new Random(number));
         var outbox = new Queue<Outgoing>();
         var keeper = new PartitionKeeper(Site.Keyspace, new OwnershipOptions(), outbox);
         var replicator = new Replicator(Site.Keyspace, keeper, new ReplicationOptions(), new Random(number), outbox);

@@ -29,7 +29,7 @@ internal sealed class Site : IAsyncDisposable
         Keyspace.Sync = SyncMode.No;
         Runner.Cluster.IsAlone = false;
         Runner.Cluster.IsSeenElsewhere = static (_, _) => true;
-        Replicator.TakeSafeIncarnation(Keyspace, new Random(number));
+        IncarnationGuard.Start(Keyspace, new Random(number));
         var outbox = new Queue<Outgoing>();
         Keeper = new PartitionKeeper(
             Keyspace,

@@ -72,10 +72,11 @@ internal sealed class GossipingNode(SimulatedNode node, int replicas, Random ran
         (_stored, _memory) = (Affiliation.None, PeerMemory.Empty);
     }
 
-    public void BackUp()
+    /// <param name="isMarked">Whether a node that starts from the copy is told that it is one.</param>
+    public void BackUp(bool isMarked = true)
     {
         node.BackUp();
-        _backup = (new Affiliation(AffiliationStage.Restored, Id), _memory);
+        _backup = (isMarked ? new Affiliation(AffiliationStage.Restored, Id) : _stored, _memory);
     }
 
     public void Restore()

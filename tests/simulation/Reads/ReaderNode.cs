@@ -84,7 +84,7 @@ internal sealed class ReaderNode(ushort number, Random random, long startMillise
             },
             _store, Modules.Types, Time, new Random(random.Next()), NullLogger.Instance);
         _outbox = new Queue<Outgoing>();
-        Replicator.TakeSafeIncarnation(_keyspace, random);
+        IncarnationGuard.Start(_keyspace, random);
         Keeper = new PartitionKeeper(
             _keyspace,
             new OwnershipOptions
