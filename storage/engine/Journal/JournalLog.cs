@@ -209,12 +209,12 @@ internal sealed class JournalLog : IDisposable
     /// <param name="stamp">The newest stamp in it.</param>
     /// <param name="closed">Every write of the origin up to here is in it or before it.</param>
     /// <param name="origin">Who wrote.</param>
-    /// <param name="onlyDeletes">Whether it may use the disk's reserve: it deletes, or <see cref="LendsReserveToCache"/>.</param>
+    /// <param name="usesReserve">Whether it may use the disk's reserve: it frees space, or <see cref="LendsReserveToCache"/>.</param>
     /// <param name="mayWait">False for a thread that must not wait for the disk, or for another appender that does.</param>
     /// <param name="first">One more record, which precedes the others.</param>
     /// <returns>The position after it; -1 when there is no room, or <see cref="WouldWait"/>: nothing was written.</returns>
     public long TryAppend(
-        ReadOnlySpan<byte> body, int records, Stamp stamp, Stamp closed, Origin origin, bool onlyDeletes = false, bool mayWait = true,
+        ReadOnlySpan<byte> body, int records, Stamp stamp, Stamp closed, Origin origin, bool usesReserve = false, bool mayWait = true,
         ReadOnlySpan<byte> first = default)
     {
         long length = JournalEntry.HeaderBytes + (long)first.Length + body.Length;
@@ -238,13 +238,13 @@ internal sealed class JournalLog : IDisposable
             }
 
             long left = _current.End - _end - padded;
-            bool fits = left >= 0 && (onlyDeletes || !IsTight || left >= _current.Length / PartForDeletes);
+            bool fits = left >= 0 && (usesReserve || !IsTight || left >= _current.Length / PartForDeletes);
             if (!mayWait && !(fits && IsInMemory(padded)))
             {
                 return WouldWait;
             }
 
-            if (!fits && Roll(padded, onlyDeletes) is { } reason)
+            if (!fits && Roll(padded, usesReserve) is { } reason)
             {
                 if (!_refused)
                 {
@@ -257,7 +257,7 @@ internal sealed class JournalLog : IDisposable
                 return -1;
             }
 
-            if (onlyDeletes)
+            if (usesReserve)
             {
                 Room.NoteDelete();
             }
@@ -579,7 +579,7 @@ internal sealed class JournalLog : IDisposable
     /// <summary>Goes on in the next segment; makes one at once when none is ready or the entry is larger than one.
     /// </summary>
     /// <returns>Null, or the reason why it failed.</returns>
-    private string? Roll(long padded, bool onlyDeletes)
+    private string? Roll(long padded, bool usesReserve)
     {
         long least = JournalSegment.HeaderBytes + padded;
         JournalSegment? next = _next;
@@ -590,7 +590,7 @@ internal sealed class JournalLog : IDisposable
             next = null;
         }
 
-        long wanted = next?.Length ?? (onlyDeletes ? Math.Max(IsTight ? Room.SmallBytes : _segmentBytes, least) : Room.Grant(least));
+        long wanted = next?.Length ?? (usesReserve ? Math.Max(IsTight ? Room.SmallBytes : _segmentBytes, least) : Room.Grant(least));
         if (wanted == 0)
         {
             return "no room is left on the disk";
@@ -617,7 +617,7 @@ internal sealed class JournalLog : IDisposable
         Volatile.Write(ref _hasNewNames, 1);
         _current = next;
         Volatile.Write(ref _end, next.First + JournalSegment.HeaderBytes);
-        Volatile.Write(ref _refused, _refused && onlyDeletes);
+        Volatile.Write(ref _refused, _refused && usesReserve);
         _prepareNext.Set();
         return null;
     }

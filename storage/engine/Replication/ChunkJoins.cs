@@ -300,7 +300,7 @@ internal sealed class ChunkJoins(
         }
 
         JournalEntry.EndRecord(_body, token);
-        if (journal.TryAppend(_body.Written, 1, clear.Stamp, Stamp.Zero, default, onlyDeletes: true) < 0)
+        if (journal.TryAppend(_body.Written, 1, clear.Stamp, Stamp.Zero, default, usesReserve: true) < 0)
         {
             return false;
         }
@@ -437,7 +437,7 @@ internal sealed class ChunkJoins(
         FindChanges(partition, chunk, mine, theirs);
         _lag.BeginRepair(entry, _newest);
         if (_changes.Count > 0 &&
-            journal.TryAppend(_body.Written, _changes.Count, _newest, Stamp.Zero, default, onlyDeletes: MayUseReserve(), first: _lag.Written) < 0)
+            journal.TryAppend(_body.Written, _changes.Count, _newest, Stamp.Zero, default, usesReserve: MayUseReserve(), first: _lag.Written) < 0)
         {
             return false;
         }

@@ -177,7 +177,8 @@ internal sealed class PartitionHoldings(
             change.Append(_body, partition);
         }
 
+        bool freesSpace = change.What is HoldingEvent.Detached or HoldingEvent.Dropped;
         return partitions.Count == 0 ||
-            journal.TryAppend(_body.Written, partitions.Count, Stamp.Zero, Stamp.Zero, default) >= 0;
+            journal.TryAppend(_body.Written, partitions.Count, Stamp.Zero, Stamp.Zero, default, usesReserve: freesSpace) >= 0;
     }
 }

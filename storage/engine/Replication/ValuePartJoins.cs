@@ -63,7 +63,7 @@ internal sealed class ValuePartJoins(
     {
         JournalEntry.EndRecord(_body, token);
         bool usesReserve = !context.Presence.IsWhole(entry.Partition) && journal.LendsReserveToCache;
-        if (journal.TryAppend(_body.Written, 1, Stamp.Zero, Stamp.Zero, default, onlyDeletes: usesReserve) < 0)
+        if (journal.TryAppend(_body.Written, 1, Stamp.Zero, Stamp.Zero, default, usesReserve: usesReserve) < 0)
         {
             return false;
         }

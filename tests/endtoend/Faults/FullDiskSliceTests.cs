@@ -12,20 +12,16 @@ public sealed class FullDiskSliceTests : IDisposable
     private const int Elements = 60_000;
     private const int Left = 10;
 
-    private readonly ReservedPorts _ports = new();
-    private readonly MemoryDisk _disk = new(megabytes: 200);
+    private readonly FullDiskNodes _nodes = new() { Settings = { ["MAREKVS_MEMORY_MAX"] = "16mb" } };
 
     [TestMethod]
     public async Task DeleteOfCounters_InACluster_IsAccepted()
     {
-        using var roomy = new TemporaryDirectory();
-        string seed = $"127.0.0.1:{_ports.Next()}";
-        using NodeProcess node = await StartAsync(DataDirectory(), Member("1", seed, seed));
-        using NodeProcess peer = await StartAsync(roomy.Path, Member("2", $"127.0.0.1:{_ports.Next()}", seed));
+        using NodeProcess node = await _nodes.StartOnSmallDiskAsync(1), peer = await _nodes.StartOnRoomyDiskAsync(2);
         using RespClient client = node.Connect(), other = peer.Connect();
-        await Eventually.HoldsAsync("both serve", () => !client.Call("SET", "k", "").IsError && !other.Call("GET", "k").IsError);
+        await FullDiskNodes.AwaitServingAsync(client, other);
         Add(client, "HINCRBY big {0} 1");
-        await _disk.FillToReserveAsync(client);
+        await _nodes.Disk.FillToReserveAsync(client);
 
         Assert.AreEqual(":1", SampleData.Answer(client.Call("DEL", "big")));
 
@@ -39,7 +35,8 @@ public sealed class FullDiskSliceTests : IDisposable
     [DataRow("RPUSH big the-same-element", "LREM big 59990 the-same-element", "LLEN", false)]
     public async Task LargeRemoval_IsCompleted(string add, string remove, string count, bool crashes)
     {
-        using NodeProcess node = await StartAsync(DataDirectory(), []);
+        _nodes.Settings["MAREKVS_CLUSTER"] = "standalone";
+        using NodeProcess node = await _nodes.StartOnSmallDiskAsync(1);
         using (RespClient writer = node.Connect())
         {
             Add(writer, add);
@@ -49,12 +46,12 @@ public sealed class FullDiskSliceTests : IDisposable
         node.Kill();
         await node.RestartAsync();
         using RespClient client = node.Connect();
-        await _disk.FillToReserveAsync(client);
+        await _nodes.Disk.FillToReserveAsync(client);
 
         client.Send(Removal(remove));
         if (crashes)
         {
-            await Eventually.HoldsAsync("it is committed", () => Directory.EnumerateFiles(_disk.Path, "*.redo", SearchOption.AllDirectories).Any());
+            await Eventually.HoldsAsync("it is committed", () => Directory.EnumerateFiles(_nodes.Disk.Path, "*.redo", SearchOption.AllDirectories).Any());
             node.Kill();
             await node.RestartAsync();
         }
@@ -67,11 +64,7 @@ public sealed class FullDiskSliceTests : IDisposable
         await Eventually.HoldsAsync("it is complete", () => reader.Call(count, "big") is { IsError: false, Integer: Left });
     }
 
-    public void Dispose()
-    {
-        _disk.Dispose();
-        _ports.Dispose();
-    }
+    public void Dispose() => _nodes.Dispose();
 
     private static string Name(int number) => $"element-{number:D20}";
 
@@ -88,22 +81,4 @@ public sealed class FullDiskSliceTests : IDisposable
 
         Assert.IsFalse(client.Call("SAVE").IsError);
     }
-
-    private string DataDirectory() => Directory.CreateDirectory(_disk.File("data")).FullName;
-
-    private Dictionary<string, string> Member(string id, string gossip, string seed) => new()
-    {
-        ["MAREKVS_CLUSTER"] = "gossip",
-        ["MAREKVS_NODE_ID"] = id,
-        ["MAREKVS_GOSSIP_ADDR"] = gossip,
-        ["MAREKVS_MESH_ADDR"] = $"127.0.0.1:{_ports.Next()}",
-        ["MAREKVS_SEEDS"] = seed,
-    };
-
-    private Task<NodeProcess> StartAsync(string directory, Dictionary<string, string> environment) => NodeProcess.StartAsync(new NodeSettings
-    {
-        DataDirectory = directory,
-        RespAddress = $"127.0.0.1:{_ports.Next()}",
-        Environment = new Dictionary<string, string>(environment) { ["MAREKVS_SEGMENT"] = "8mb", ["MAREKVS_MEMORY_MAX"] = "16mb" },
-    });
 }

@@ -9,15 +9,12 @@ namespace Marekvs.EndToEnd.Faults;
 [TestClass]
 public sealed class FullReplicaTests : IDisposable
 {
-    private const int DiskMegabytes = 200;
     private const int ValueBytes = 100_000;
 
-    private readonly ReservedPorts _ports = new();
-    private readonly MemoryDisk _disk = new(DiskMegabytes);
-    private readonly TemporaryDirectory _roomy = new();
-    private readonly string _seed;
-
-    public FullReplicaTests() => _seed = $"127.0.0.1:{_ports.Next()}";
+    private readonly FullDiskNodes _nodes = new()
+    {
+        Settings = { ["MAREKVS_STORAGE_COMPRESSION"] = "none", ["MAREKVS_PARTIAL"] = "false", ["MAREKVS_REPLICAS"] = "2" },
+    };
 
     /// <summary>The writes are shorter than the deletes, so none of those would fit into what they leave of the journal.</summary>
     [TestMethod]
@@ -26,12 +23,14 @@ public sealed class FullReplicaTests : IDisposable
     [DataRow("UNLINK string; HDEL hash a b; LPOP list 2; HDEL partly b", 2)]
     public async Task FullDisk_TakesDeletesFromItsPeer(string deletes, int keysLeft)
     {
-        using NodeProcess peer = await StartPeerAsync(), replica = await StartReplicaAsync(segment: "1mb");
+        using NodeProcess peer = await _nodes.StartOnRoomyDiskAsync(1);
+        _nodes.Settings["MAREKVS_SEGMENT"] = "1mb";
+        using NodeProcess replica = await _nodes.StartOnSmallDiskAsync(2);
         using RespClient writer = peer.Connect(), reader = replica.Connect();
-        await AwaitServingAsync(writer, reader);
+        await FullDiskNodes.AwaitServingAsync(writer, reader);
         Run(writer, "SET string v; HSET hash a 1 b 2; RPUSH list a b; HSET partly a 1 b 2");
         await Eventually.HoldsAsync("the replica has the keys", () => reader.Call("DBSIZE").Integer == 5);
-        _disk.Fill();
+        _nodes.Disk.Fill();
         await Eventually.HoldsAsync("the replica's journal is full", () =>
         {
             Enumerable.Range(0, 2000).ToList().ForEach(_ => writer.Call("SET", "k", ""));
@@ -53,11 +52,11 @@ public sealed class FullReplicaTests : IDisposable
     {
         const int Keys = 2200;
         const int Left = 200;
-        using NodeProcess peer = await StartPeerAsync(), replica = await StartReplicaAsync(segment: "8mb");
+        using NodeProcess peer = await _nodes.StartOnRoomyDiskAsync(1), replica = await _nodes.StartOnSmallDiskAsync(2);
         using RespClient writer = peer.Connect();
         using (RespClient reader = replica.Connect())
         {
-            await AwaitServingAsync(writer, reader);
+            await FullDiskNodes.AwaitServingAsync(writer, reader);
         }
 
         SampleData.Write(writer, 0, Keys, ValueBytes);
@@ -82,19 +81,19 @@ public sealed class FullReplicaTests : IDisposable
     [TestMethod]
     public async Task AllFull_WhenShardedAndRestarted_OneServesDeletes()
     {
-        using NodeProcess first = await StartAsync("1", DirectoryOnDisk("first"), _seed, segment: "1mb", replicas: 2);
-        using NodeProcess second = await StartAsync("2", DirectoryOnDisk("second"), $"127.0.0.1:{_ports.Next()}", segment: "1mb", replicas: 2);
+        (_nodes.Settings["MAREKVS_PARTIAL"], _nodes.Settings["MAREKVS_SEGMENT"]) = ("true", "1mb");
+        using NodeProcess first = await _nodes.StartOnSmallDiskAsync(1), second = await _nodes.StartOnSmallDiskAsync(2);
         NodeProcess[] nodes = [first, second];
         using (RespClient writer = first.Connect(), reader = second.Connect())
         {
-            await AwaitServingAsync(writer, reader);
+            await FullDiskNodes.AwaitServingAsync(writer, reader);
         }
 
         second.Kill();
         await WriteAloneAsync(first, from: 0);
         await second.RestartAsync();
         await WriteAloneAsync(second, from: 100);
-        using (FileStream ballast = File.OpenWrite(_disk.Fill()))
+        using (FileStream ballast = File.OpenWrite(_nodes.Disk.Fill()))
         {
             ballast.SetLength(ballast.Length - (10 * 1024 * 1024));
         }
@@ -113,22 +112,55 @@ public sealed class FullReplicaTests : IDisposable
     public async Task AllFull_WhenSharded_RemoteKeysCanBeReadAndDeleted()
     {
         const int Keys = 200;
-        using NodeProcess first = await StartAsync("1", DirectoryOnDisk("first"), _seed, segment: "8mb", replicas: 1);
-        using NodeProcess second = await StartAsync("2", DirectoryOnDisk("second"), $"127.0.0.1:{_ports.Next()}", segment: "8mb", replicas: 1);
+        (_nodes.Settings["MAREKVS_PARTIAL"], _nodes.Settings["MAREKVS_REPLICAS"]) = ("true", "1");
+        using NodeProcess first = await _nodes.StartOnSmallDiskAsync(1), second = await _nodes.StartOnSmallDiskAsync(2);
         using RespClient writer = first.Connect(), client = second.Connect();
-        await AwaitServingAsync(writer, client);
+        await FullDiskNodes.AwaitServingAsync(writer, client);
         SampleData.Write(writer, 0, Keys, valueBytes: 4000);
-        await _disk.FillToReserveAsync(writer, client);
+        await _nodes.Disk.FillToReserveAsync(writer, client);
 
         SampleData.AssertAllThere(client, 0, Keys, valueBytes: 4000);
         Assert.AreEqual($":{Keys}", SampleData.Answer(client.Call(["DEL", .. Enumerable.Range(0, Keys).Select(SampleData.Key)])));
     }
 
-    public void Dispose()
+    /// <summary>The new nodes take about half of the partitions. The full one lacks some of its peer's writes.</summary>
+    [TestMethod]
+    [DataRow(false)]
+    [DataRow(true)]
+    public async Task FullDisk_AfterNodesAreAdded_DropsTheMigratedPartitions(bool restarts)
     {
-        _roomy.Dispose();
-        _disk.Dispose();
-        _ports.Dispose();
+        const int Keys = 1800;
+        (_nodes.Settings["MAREKVS_PARTIAL"], _nodes.Settings["MAREKVS_DROP_SECONDS"]) = ("auto", "1");
+        using NodeProcess peer = await _nodes.StartOnRoomyDiskAsync(1), full = await _nodes.StartOnSmallDiskAsync(2);
+        using (RespClient writer = peer.Connect(), client = full.Connect())
+        {
+            await FullDiskNodes.AwaitServingAsync(writer, client);
+            SampleData.Write(writer, 0, Keys, ValueBytes);
+        }
+
+        await Reconnecting.HoldsAsync("its disk is full", Eventually.Patience, full, IsFull, FillJournal);
+        if (restarts)
+        {
+            full.Kill();
+            await full.RestartAsync();
+        }
+
+        using NodeProcess third = await _nodes.StartOnRoomyDiskAsync(3), fourth = await _nodes.StartOnRoomyDiskAsync(4);
+
+        await Reconnecting.HoldsAsync(
+            "it has dropped them", 2 * Eventually.Patience, full, static client => ServerFigures.InfoNumber(client, "cluster_partitions_dropped_total") > 1500);
+        using RespClient reader = third.Connect();
+        await Eventually.HoldsAsync("no key is lost", () => SampleData.Faults(reader, Enumerable.Range(0, Keys), ValueBytes).Count == 0);
+    }
+
+    public void Dispose() => _nodes.Dispose();
+
+    /// <summary>Takes the room that longer entries have left.</summary>
+    private static void FillJournal(RespClient client)
+    {
+        while (!client.Call("SET", "k", "").IsError)
+        {
+        }
     }
 
     private static void Run(RespClient client, string commands) =>
@@ -136,9 +168,6 @@ public sealed class FullReplicaTests : IDisposable
 
     private static bool IsFull(RespClient client) =>
         client.Call("INFO", "persistence").Text.Contains("aof_last_write_status:err", StringComparison.Ordinal);
-
-    private static Task AwaitServingAsync(RespClient writer, RespClient reader) =>
-        Eventually.HoldsAsync("both serve", () => !writer.Call("SET", "k", "").IsError && !reader.Call("GET", "k").IsError);
 
     private static async Task WriteAloneAsync(NodeProcess node, int from)
     {
@@ -149,28 +178,4 @@ public sealed class FullReplicaTests : IDisposable
         SampleData.Write(client, from, 7, ValueBytes);
         node.Kill();
     }
-
-    private string DirectoryOnDisk(string name) => Directory.CreateDirectory(_disk.File(name)).FullName;
-
-    private Task<NodeProcess> StartPeerAsync() => StartAsync("1", _roomy.Path, _seed, segment: "8mb");
-
-    private Task<NodeProcess> StartReplicaAsync(string segment) => StartAsync("2", DirectoryOnDisk("data"), $"127.0.0.1:{_ports.Next()}", segment);
-
-    private Task<NodeProcess> StartAsync(string id, string directory, string gossip, string segment, int? replicas = null) => NodeProcess.StartAsync(new()
-    {
-        DataDirectory = directory,
-        RespAddress = $"127.0.0.1:{_ports.Next()}",
-        Environment = new Dictionary<string, string>
-        {
-            ["MAREKVS_SEGMENT"] = segment,
-            ["MAREKVS_STORAGE_COMPRESSION"] = "none",
-            ["MAREKVS_CLUSTER"] = "gossip",
-            ["MAREKVS_PARTIAL"] = replicas is null ? "false" : "true",
-            ["MAREKVS_REPLICAS"] = $"{replicas ?? 2}",
-            ["MAREKVS_NODE_ID"] = id,
-            ["MAREKVS_GOSSIP_ADDR"] = gossip,
-            ["MAREKVS_MESH_ADDR"] = $"127.0.0.1:{_ports.Next()}",
-            ["MAREKVS_SEEDS"] = _seed,
-        },
-    });
 }

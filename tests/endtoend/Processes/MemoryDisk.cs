@@ -56,16 +56,24 @@ internal sealed class MemoryDisk : IDisposable
     public async Task FillToReserveAsync(params RespClient[] nodes)
     {
         const int FreeBytes = 18 * 1024 * 1024;
-        using FileStream ballast = System.IO.File.OpenWrite(File("ballast"));
+        using var ballast = new FileStream(File("ballast"), FileMode.OpenOrCreate, FileAccess.Write, FileShare.None, bufferSize: 0);
 
         // Each checkpoint frees some of the journal, so this repeats until a write is refused just after one.
         await Eventually.HoldsAsync("the disk is full", () =>
         {
             Array.ForEach(nodes, static node => node.Call("SAVE"));
             long excess = new DriveInfo(Path).AvailableFreeSpace - FreeBytes;
-            ballast.SetLength(ballast.Length + Math.Min(0, excess));
-            ballast.Write(new byte[Math.Max(0, excess)]);
-            ballast.Flush();
+            ballast.SetLength(Math.Max(0, ballast.Length + Math.Min(0, excess)));
+            try
+            {
+                ballast.Write(new byte[Math.Max(0, excess)]);
+            }
+            catch (IOException)
+            {
+                // A compaction has taken the space meanwhile.
+                return false;
+            }
+
             return nodes.Sum(static node => Enumerable.Range(0, 200).TakeWhile(_ => !node.Call("SET", "filler", SampleData.Value(0, 100_000)).IsError).Count()) == 0;
         });
     }
