@@ -23,6 +23,8 @@ internal sealed class MeteredStore(IStore inner, StoreObservers meters) : IStore
 
     public long SizeBytes => inner.SizeBytes;
 
+    public long CompactionBytes => inner.CompactionBytes;
+
     public long BatchBytes => inner.BatchBytes;
 
     public bool IsReclaiming => inner.IsReclaiming;

@@ -60,6 +60,9 @@ internal sealed class CompactionControl : IDisposable
     /// <summary>Whether compactions are smaller than usual for lack of space.</summary>
     public bool IsDiskTight => _limits.Step < RocksDbSettings.CompactionBytesMax;
 
+    /// <summary>What the compaction of level 0 needs, less what a running one has written.</summary>
+    public long NeededBytes => _db.LevelZeroCompactionBytes is > 0 and long bytes ? Math.Max(0, bytes - (Measure(UnfinishedBytes) ?? 0)) : 0;
+
     /// <summary>Unlimited if the file system does not tell.</summary>
     private long FreeBytes => Measure(() => new DriveInfo(_path).AvailableFreeSpace) ?? long.MaxValue;
 
@@ -110,11 +113,9 @@ internal sealed class CompactionControl : IDisposable
     private void NoteOutOfSpace() => OutOfMemoryGuard.Run(() => Change(() => _spaceAtFailure = Measure(SpaceOfFailedCompaction) ?? 0));
 
     /// <summary>Includes its unfinished files, if they are still there.</summary>
-    private long SpaceOfFailedCompaction()
-    {
-        long unfinished = new DirectoryInfo(_path).EnumerateFiles("*.sst").Sum(static file => file.Length) - _db.FileBytes;
-        return new DriveInfo(_path).AvailableFreeSpace + Math.Max(0, unfinished);
-    }
+    private long SpaceOfFailedCompaction() => UnfinishedBytes() + new DriveInfo(_path).AvailableFreeSpace;
+
+    private long UnfinishedBytes() => Math.Max(0, new DirectoryInfo(_path).EnumerateFiles("*.sst").Sum(static file => file.Length) - _db.FileBytes);
 
     private bool Change(Action change)
     {

@@ -118,6 +118,18 @@ internal sealed class RocksDbStore : IStore
         }
     }
 
+    /// <inheritdoc cref="SizeBytes"/>
+    public long CompactionBytes
+    {
+        get
+        {
+            lock (_closing)
+            {
+                return _isDisposed ? 0 : _control.NeededBytes;
+            }
+        }
+    }
+
     public long BatchBytes { get; }
 
     public bool IsReclaiming => _reclaimer.IsBusy;

@@ -13,17 +13,28 @@ public sealed class DiskRoomTests
     private long? _free = 100 * Segment;
     private long _unstored;
     private long _stored;
+    private long _compaction;
 
     public DiskRoomTests()
     {
         _room = new DiskRoom(() => _free, () => _unstored, Segment);
-        _room.Begin(Spare, () => _stored);
+        _room.Begin(Spare, () => _stored, () => _compaction);
+    }
+
+    [TestMethod]
+    public void NextCompaction_KeepsItsSpace()
+    {
+        (_free, _compaction) = ((22 * Segment) + DiskRoom.BytesKept, 20 * Segment);
+        Assert.AreEqual(Segment, _room.Grant(1));
+
+        _compaction += Segment;
+        Assert.AreEqual(0, _room.Grant(1));
     }
 
     [TestMethod]
     public void LargeEntry_NeedsRoomInTheStoreToo()
     {
-        (_free, _unstored) = ((7 * Segment) + DiskRoom.BytesKept, Segment);
+        (_free, _unstored) = ((8 * Segment) + DiskRoom.BytesKept, Segment);
 
         Assert.AreEqual(3 * Segment, _room.Grant(3 * Segment));
         Assert.AreEqual(0, _room.Grant((3 * Segment) + 1));
@@ -93,7 +104,7 @@ public sealed class DiskRoomTests
     public void OpenedOnAFullDisk_ReclaimsFirst_AndIsNotOpenedAgain()
     {
         _free = Segment;
-        _room.Begin(Spare, () => _stored);
+        _room.Begin(Spare, () => _stored, () => _compaction);
 
         Assert.AreEqual(0, _room.Grant(1));
         Assert.IsTrue(_room.IsReclaimDue);

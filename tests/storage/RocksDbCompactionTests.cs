@@ -104,6 +104,25 @@ public sealed class RocksDbCompactionTests : StorageContract<RocksDbProvider>
         Assert.IsLessThan(RowBytes, db.SizeOf(range.From, RowKey.End));
     }
 
+    /// <summary>Each batch rewrites both ends, so none of the files can move down unread.</summary>
+    [TestMethod]
+    public async Task CompactionBytes_CoverLevelZero_UntilItIsCompacted()
+    {
+        const int Files = 4;
+        var random = new Random(1);
+        for (int file = 0; file < Files; file++)
+        {
+            Commit(Store, batch => Array.ForEach<byte>([0, RowCount], row => batch.Put([row], Bytes(random, RowBytes))));
+            Store.Flush();
+        }
+
+        Assert.AreEqual(2 * Files * RowBytes, Store.CompactionBytes);
+
+        Store.Reclaim();
+        await Eventually.HoldsAsync("the compaction has ended", () => !Store.IsReclaiming);
+        Assert.AreEqual(0, Store.CompactionBytes);
+    }
+
     [TestMethod]
     public void Garbage_OfABatchThatIsRetried_CountsOnce()
     {

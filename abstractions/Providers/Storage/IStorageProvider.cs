@@ -35,6 +35,9 @@ public interface IStore : IDisposable
     /// <summary>Bytes the store takes on disk, about.</summary>
     long SizeBytes { get; }
 
+    /// <summary>The free space that its next compaction needs, if that cannot be done in smaller steps.</summary>
+    long CompactionBytes => 0;
+
     /// <summary>How large a batch the store takes in best; it gets smaller ones where memory is short.</summary>
     long BatchBytes => Limits.BatchBytes;
 

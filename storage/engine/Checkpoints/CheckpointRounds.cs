@@ -118,7 +118,7 @@ internal sealed class CheckpointRounds(
     {
         Volatile.Write(ref _position, position);
         journal.Stored = _flushedTo = (long)store.DurableWatermark;
-        journal.Room.Begin(store.BatchBytes, () => store.SizeBytes);
+        journal.Room.Begin(store.BatchBytes, () => store.SizeBytes, () => store.CompactionBytes);
     }
 
     /// <summary>Runs one if it is due.</summary>

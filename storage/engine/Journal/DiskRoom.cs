@@ -23,6 +23,7 @@ internal sealed class DiskRoom(Func<long?> freeBytes, Func<long> unstoredBytes, 
     private const long HeadroomBytesMax = 2L * 1024 * 1024 * 1024;
 
     private volatile Func<long> _storedBytes = () => 0;
+    private volatile Func<long> _compactionBytes = () => 0;
     private long _spareBytes;
     private long _deletes;
     private long _reclaimed;
@@ -64,9 +65,10 @@ internal sealed class DiskRoom(Func<long?> freeBytes, Func<long> unstoredBytes, 
     /// <summary>The store is open. On a disk that is nearly full it may hold what was deleted before.</summary>
     /// <param name="spareBytes">What the store wants beside its files in order to work.</param>
     /// <param name="storedBytes">What its files take.</param>
-    public void Begin(long spareBytes, Func<long> storedBytes)
+    /// <param name="compactionBytes">What its next compaction needs.</param>
+    public void Begin(long spareBytes, Func<long> storedBytes, Func<long> compactionBytes)
     {
-        _storedBytes = storedBytes;
+        (_storedBytes, _compactionBytes) = (storedBytes, compactionBytes);
         Volatile.Write(ref _spareBytes, spareBytes);
         Volatile.Write(ref _reclaimed, Has(segmentBytes, spareBytes) ? 0 : -1);
     }
@@ -76,7 +78,8 @@ internal sealed class DiskRoom(Func<long?> freeBytes, Func<long> unstoredBytes, 
     /// <returns>0 when there may be none.</returns>
     public long Grant(long bytesLeast)
     {
-        long headroom = Headroom;
+        // If the next compaction does not fit, no delete frees any space. What checkpoints add to it, they free in the journal, except for a segment.
+        long headroom = Math.Max(Headroom, _compactionBytes() + Math.Min(segmentBytes, unstoredBytes()));
         foreach (long bytes in (ReadOnlySpan<long>)[Math.Max(segmentBytes, bytesLeast), Math.Max(SmallBytes, bytesLeast)])
         {
             if (Has(bytes, headroom))

@@ -1,4 +1,3 @@
-using Marekvs.EndToEnd.Processes;
 using Marekvs.EndToEnd.Wire;
 using Marekvs.Testing;
 using Marekvs.Testing.Processes;

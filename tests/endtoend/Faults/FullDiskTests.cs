@@ -176,7 +176,7 @@ public sealed class FullDiskTests
 
         for (int file = 0; file < 40; file++)
         {
-            await Eventually.HoldsAsync($"checkpoint {file}", () => !Set(client, file).IsError && !client.Call("SAVE").IsError);
+            await Eventually.HoldsAsync($"checkpoint {file}", () => !client.Call("DEL", SampleData.Key(file)).IsError && !client.Call("SAVE").IsError);
         }
     }
 

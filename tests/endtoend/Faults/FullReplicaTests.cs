@@ -1,4 +1,3 @@
-using Marekvs.EndToEnd.Processes;
 using Marekvs.EndToEnd.Wire;
 using Marekvs.Testing;
 using Marekvs.Testing.Processes;
@@ -130,6 +129,7 @@ public sealed class FullReplicaTests : IDisposable
     public async Task FullDisk_AfterNodesAreAdded_DropsTheMigratedPartitions(bool restarts)
     {
         const int Keys = 1800;
+        const string Dropped = "cluster_partitions_dropped_total";
         (_nodes.Settings["MAREKVS_PARTIAL"], _nodes.Settings["MAREKVS_DROP_SECONDS"]) = ("auto", "1");
         using NodeProcess peer = await _nodes.StartOnRoomyDiskAsync(1), full = await _nodes.StartOnSmallDiskAsync(2);
         using (RespClient writer = peer.Connect(), client = full.Connect())
@@ -147,8 +147,11 @@ public sealed class FullReplicaTests : IDisposable
 
         using NodeProcess third = await _nodes.StartOnRoomyDiskAsync(3), fourth = await _nodes.StartOnRoomyDiskAsync(4);
 
-        await Reconnecting.HoldsAsync(
-            "it has dropped them", 2 * Eventually.Patience, full, static client => ServerFigures.InfoNumber(client, "cluster_partitions_dropped_total") > 1500);
+        await Reconnecting.HoldsAsync("it has dropped them", 2 * Eventually.Patience, full, static client =>
+            client.Call("INFO", "cluster").Text.Contains(Dropped, StringComparison.Ordinal) && ServerFigures.InfoNumber(client, Dropped) > 1500);
+
+        // It would answer remote reads without the writes that it lacks.
+        full.Kill();
         using RespClient reader = third.Connect();
         await Eventually.HoldsAsync("no key is lost", () => SampleData.Faults(reader, Enumerable.Range(0, Keys), ValueBytes).Count == 0);
     }
