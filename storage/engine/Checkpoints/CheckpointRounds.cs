@@ -56,6 +56,10 @@ internal sealed class CheckpointRounds(
     /// <summary>Deletes within this time share one compaction.</summary>
     private static readonly TimeSpan ReclaimInterval = TimeSpan.FromSeconds(20);
 
+    /// <summary>How long a store that ran out of space may take to resume by itself. A failed compaction frees its files within a second,
+    /// and RocksDB checks for space every five.</summary>
+    private static readonly TimeSpan ResumeWithin = TimeSpan.FromSeconds(10);
+
     private readonly Checkpointer _checkpointer = new(data, journal, store, state, new CallEffects(data, tombstones));
     private readonly SemaphoreSlim _gate = new(1, 1);
     private readonly CancellationTokenSource _giveUp = new();
@@ -71,6 +75,7 @@ internal sealed class CheckpointRounds(
     private long _releasedTo;
     private long? _reclaiming;
     private long _reclaimedAt = time.GetTimestamp();
+    private long? _outOfSpaceAt;
     private bool _wasTight;
     private long _failures;
     private long _lastAt = time.GetUtcNow().ToUnixTimeMilliseconds();
@@ -210,10 +215,9 @@ internal sealed class CheckpointRounds(
         catch (Exception e) when (e is StorageException or IOException)
         {
             Interlocked.Increment(ref _failures);
-            if (e is StorageException failure &&
-                (failure.MustReopen || (failure.HoldsUnwritten && journal.Room.HasLessToStore)))
+            if (e is StorageException failure)
             {
-                _storeFailed.TrySetResult();
+                ReopenIfNeeded(failure);
             }
 
             throw;
@@ -318,10 +322,17 @@ internal sealed class CheckpointRounds(
         }
         catch (StorageException e) when (e.HoldsUnwritten)
         {
-            if (journal.Room.HasLessToStore)
-            {
-                _storeFailed.TrySetResult();
-            }
+            ReopenIfNeeded(e);
+        }
+    }
+
+    /// <summary>Reopening disconnects all clients.</summary>
+    private void ReopenIfNeeded(StorageException failure)
+    {
+        bool isStuck = failure.HoldsUnwritten && time.GetElapsedTime(_outOfSpaceAt ??= time.GetTimestamp()) >= ResumeWithin;
+        if (failure.MustReopen || (isStuck && journal.Room.HasLessToStore))
+        {
+            _storeFailed.TrySetResult();
         }
     }
 
@@ -340,6 +351,7 @@ internal sealed class CheckpointRounds(
         if (flush)
         {
             store.Flush();
+            _outOfSpaceAt = null;
             state.NoteDurable();
             journal.Stored = _flushedTo = (long)store.DurableWatermark;
             Release();

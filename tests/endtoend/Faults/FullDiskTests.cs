@@ -146,7 +146,8 @@ public sealed class FullDiskTests
         Assert.IsFalse(node.HasExited);
     }
 
-    /// <summary>Each <c>SAVE</c> makes a file. At 36, RocksDB would stop all writes, including the deletes that could make room.</summary>
+    /// <summary>Each <c>SAVE</c> makes a file. At 36, RocksDB would stop all writes, including the deletes that could make room.
+    /// A flush that fails beside the compaction must not restart the node.</summary>
     [TestMethod]
     public async Task NoRoomToCompact_StillTakesCheckpoints()
     {
