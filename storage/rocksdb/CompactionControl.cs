@@ -11,8 +11,6 @@ internal sealed class CompactionControl : IDisposable
     /// <summary>The least input of a compaction, and the least gain in space that is worth another attempt.</summary>
     private const long StepBytesMin = 8 * 1024 * 1024;
 
-    private const long DefaultBaseLevelBytes = RocksDbSettings.BufferBytes * RocksDbSettings.NewFilesMerged;
-
     /// <summary>Writes wait for compaction when level 0 has this many files.</summary>
     private const int UsualFilesMax = 20;
     private const int TightFilesMax = RocksDbSettings.NewFilesMerged + 1;
@@ -20,7 +18,7 @@ internal sealed class CompactionControl : IDisposable
     private readonly Database _db;
     private readonly string _path;
     private readonly Lock _lock = new();
-    private (long Step, long Base) _limits = (RocksDbSettings.CompactionBytesMax, DefaultBaseLevelBytes);
+    private (long Step, long Base, long File) _limits = LimitsOf(RocksDbSettings.CompactionBytesMax, RocksDbSettings.BufferBytes);
     private long? _spaceAtFailure;
     private bool _isWanted;
     private bool _isSuspended;
@@ -54,14 +52,14 @@ internal sealed class CompactionControl : IDisposable
         }
     }
 
-    /// <summary>The size of the level below level 0, unless the disk is tight. It takes effect with <see cref="FitToDisk"/>.</summary>
-    public long BaseLevelBytes { get; set; } = DefaultBaseLevelBytes;
+    /// <summary>The size of a write buffer, which those of levels and files follow. It takes effect with <see cref="FitToDisk"/>.</summary>
+    public long BufferBytes { get; set; } = RocksDbSettings.BufferBytes;
 
     /// <summary>Whether compactions are smaller than usual for lack of space.</summary>
     public bool IsDiskTight => _limits.Step < RocksDbSettings.CompactionBytesMax;
 
-    /// <summary>What the compaction of level 0 needs, less what a running one has written.</summary>
-    public long NeededBytes => _db.LevelZeroCompactionBytes is > 0 and long bytes ? Math.Max(0, bytes - (Measure(UnfinishedBytes) ?? 0)) : 0;
+    /// <summary>What the largest compaction needs, less what a running one has written.</summary>
+    public long NeededBytes => Math.Max(0, CompactionSize.Largest(_db) - (Measure(UnfinishedBytes) ?? 0));
 
     /// <summary>Unlimited if the file system does not tell.</summary>
     private long FreeBytes => Measure(() => new DriveInfo(_path).AvailableFreeSpace) ?? long.MaxValue;
@@ -75,27 +73,34 @@ internal sealed class CompactionControl : IDisposable
     /// <summary>A manual compaction has succeeded, so the next automatic one may have less to write.</summary>
     public void NoteCompacted() => Change(() => _spaceAtFailure = null);
 
-    /// <summary>Limits a compaction to half of the free space, and ends the pause if that has grown.</summary>
-    /// <remarks>Level 0 is compacted as a whole, with the level below, so those two have to be kept small instead.</remarks>
+    /// <summary>Limits a compaction to half of the free space, and ends the pause if that has grown. During the pause, it takes one file.</summary>
+    /// <remarks>Level 0 is compacted as a whole, with the level below, so those two have to be kept small instead. So do files.</remarks>
     public void FitToDisk() => Change(() =>
     {
         long free = FreeBytes;
         _spaceAtFailure = free > _spaceAtFailure + StepBytesMin ? null : _spaceAtFailure;
 
         // Rounded, because setting an option writes a file.
-        long step = Math.Clamp(1L << BitOperations.Log2((ulong)free / 2), StepBytesMin, RocksDbSettings.CompactionBytesMax);
-        (long Step, long Base) limits = (step, Math.Min(BaseLevelBytes, step < RocksDbSettings.CompactionBytesMax ? step / 2 : long.MaxValue));
+        long half = 1L << BitOperations.Log2((ulong)free / 2);
+        long step = _spaceAtFailure is null ? Math.Clamp(half, StepBytesMin, RocksDbSettings.CompactionBytesMax) : StepBytesMin;
+        (long Step, long Base, long File) limits = LimitsOf(step, BufferBytes);
         if (limits != _limits)
         {
             _limits = limits;
             _db.TrySetOptions(
                 ("max_compaction_bytes", limits.Step),
                 ("max_bytes_for_level_base", limits.Base),
+                ("target_file_size_base", limits.File),
                 ("level0_slowdown_writes_trigger", IsDiskTight ? TightFilesMax : UsualFilesMax));
         }
     });
 
     public void Dispose() => Change(() => _isDisposed = true);
+
+    private static (long Step, long Base, long File) LimitsOf(long step, long bufferBytes) => (
+        step,
+        Math.Min(bufferBytes * RocksDbSettings.NewFilesMerged, step < RocksDbSettings.CompactionBytesMax ? step / 2 : long.MaxValue),
+        RocksDbSettings.FileBytes(Math.Min(bufferBytes, step / 16)));
 
     private static long? Measure(Func<long> bytes)
     {

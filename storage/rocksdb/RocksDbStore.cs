@@ -67,7 +67,7 @@ internal sealed class RocksDbStore : IStore
                 _watermark = WatermarkOf(_db.Get(RowKey.Watermark));
                 _durable = _watermark;
                 _files = new SortedFiles(_db, _path);
-                _control = new CompactionControl(_db, _path);
+                _control = new CompactionControl(_db, _path) { BufferBytes = _wantedBufferBytes };
                 _compactor = new RangeCompactor(_db, _control, RocksDbSettings.CompactionThreads(context.Settings));
                 _reclaimer = new SpaceReclaimer(_db, _control, _compactor);
             }
@@ -341,8 +341,8 @@ internal sealed class RocksDbStore : IStore
         }
 
         _bufferBytes = bytes;
-        _db.TrySetOptions(("write_buffer_size", bytes), ("target_file_size_base", RocksDbSettings.FileBytes(bytes)));
-        _control.BaseLevelBytes = bytes * RocksDbSettings.NewFilesMerged;
+        _db.TrySetOptions(("write_buffer_size", bytes));
+        _control.BufferBytes = bytes;
     }
 
     private bool TryWriteFile(WriteBatch batch)

@@ -26,6 +26,7 @@ internal sealed class SortedFiles
     private readonly string _file;
     private readonly string[] _parts;
     private readonly int[] _plainLoads = new int[byte.MaxValue + 1];
+    private (byte[] First, byte[] Last, long Bytes) _written = ([], [], 0);
 
     public SortedFiles(Database db, string directory)
     {
@@ -55,8 +56,9 @@ internal sealed class SortedFiles
         try
         {
             writer.Open(_file);
-            Write(writer, batch);
+            (byte[] first, byte[] last) = Write(writer, batch);
             writer.Finish();
+            _written = (first, last, writer.FileBytes);
             return true;
         }
         catch (RocksDbException)
@@ -72,6 +74,7 @@ internal sealed class SortedFiles
     {
         try
         {
+            KeepWideFileInLevelZero();
             _db.Ingest([_file]);
         }
         finally
@@ -151,12 +154,53 @@ internal sealed class SortedFiles
         return hasMore;
     }
 
+    /// <summary>RocksDB puts a file into the lowest level where it overlaps nothing, and later compacts it in one step with all that it
+    /// overlaps below. That can be the whole store. From level 0 it is split on its way down, and an unchanged row keeps it there.</summary>
+    private void KeepWideFileInLevelZero()
+    {
+        (byte[] first, byte[] last, long bytes) = _written;
+        try
+        {
+            if (_db.SizeOf(first, last) <= bytes || OverlapsUpperLevels(first, last))
+            {
+                return;
+            }
+
+            using var unchanged = new NativeBatch(0);
+            if (_db.Get(first) is { } value)
+            {
+                unchanged.Put(first, value);
+            }
+            else
+            {
+                unchanged.Delete(first);
+            }
+
+            _db.Write(unchanged);
+        }
+        catch (RocksDbException)
+        {
+            // A damaged row or a write stall must not fail the commit.
+        }
+    }
+
+    private bool OverlapsUpperLevels(byte[] first, byte[] last)
+    {
+        int baseLevel = _db.BaseLevel;
+        using LiveFiles files = _db.ListFiles();
+        return Enumerable.Range(0, files.Count).Any(file => files.LevelOf(file) <= baseLevel && files.Overlaps(file, first, last));
+    }
+
+    /// <returns>The stored keys of the first and the last row.</returns>
     /// <remarks>Within one file a removed range does not cover the rows beside it, as a sorted batch wants it.</remarks>
-    private static void Write(SortedFileWriter writer, WriteBatch batch)
+    private static (byte[] First, byte[] Last) Write(SortedFileWriter writer, WriteBatch batch)
     {
         Span<byte> buffer = stackalloc byte[RowKey.StackBytes];
+        byte[]? first = null;
+        scoped ReadOnlySpan<byte> last = [];
         if (batch.Watermark is { } watermark)
         {
+            first = RowKey.Watermark.ToArray();
             BinaryPrimitives.WriteUInt64LittleEndian(buffer, watermark);
             writer.Write(BatchOperation.Put, RowKey.Watermark, buffer[..sizeof(ulong)]);
         }
@@ -165,7 +209,11 @@ internal sealed class SortedFiles
         {
             ReadOnlySpan<byte> value = row.Operation == BatchOperation.DeleteRange ? RowKey.ToArray(row.Value) : row.Value;
             writer.Write(row.Operation, new RowKey(row.Key, buffer).Bytes, value);
+            first ??= RowKey.ToArray(row.Key);
+            last = row.Key;
         }
+
+        return (first ?? [], RowKey.ToArray(last));
     }
 
     private bool TryRemove()

@@ -24,17 +24,50 @@ public sealed class DiskRoomTests
     [TestMethod]
     public void NextCompaction_KeepsItsSpace()
     {
-        (_free, _compaction) = ((22 * Segment) + DiskRoom.BytesKept, 20 * Segment);
+        (_free, _stored, _compaction) = ((23 * Segment) + DiskRoom.BytesKept, 30 * Segment, 20 * Segment);
         Assert.AreEqual(Segment, _room.Grant(1));
 
-        _compaction += Segment;
+        _compaction += 2 * Segment;
         Assert.AreEqual(0, _room.Grant(1));
     }
 
+    /// <summary>Checkpoints and compactions run at random. A checkpoint releases all segments but the last.</summary>
     [TestMethod]
-    public void LargeEntry_NeedsRoomInTheStoreToo()
+    public void Flood_UntilRefused_LeavesSpaceToCompactIt()
     {
-        (_free, _unstored) = ((8 * Segment) + DiskRoom.BytesKept, Segment);
+        for (int seed = 0; seed < 1000; seed++)
+        {
+            var random = new Random(seed);
+            (long disk, long journal, long last) = (random.NextInt64(4 * Segment, 40 * Segment), 0, 0);
+            (_free, _unstored, _stored, _compaction) = (disk, 0, 0, 0);
+            void Checkpoint() => (_stored, _compaction, _unstored, journal) = (_stored + _unstored, _compaction + _unstored, 0, last);
+            for (long granted; (granted = _room.Grant(1)) > 0; _free = disk - _stored - journal)
+            {
+                (last, journal, _unstored) = (granted, journal + granted, _unstored + granted);
+                _compaction = random.Next(8) == 0 ? 0 : _compaction;
+                if (random.Next(2) == 0)
+                {
+                    Checkpoint();
+                }
+            }
+
+            Checkpoint();
+            Assert.IsGreaterThanOrEqualTo(_compaction + DiskRoom.BytesKept, disk - _stored - journal, $"seed {seed}");
+        }
+    }
+
+    [TestMethod]
+    public void RoomyDisk_DoesNotMeasureTheNextCompaction()
+    {
+        _room.Begin(Spare, static () => 40 * Segment, static () => throw new AssertFailedException("it was measured"));
+
+        Assert.AreEqual(Segment, _room.Grant(1));
+    }
+
+    [TestMethod]
+    public void LargeEntry_NeedsRoomInTheStoreAndItsCompactionToo()
+    {
+        (_free, _unstored) = ((10 * Segment) + DiskRoom.BytesKept, Segment);
 
         Assert.AreEqual(3 * Segment, _room.Grant(3 * Segment));
         Assert.AreEqual(0, _room.Grant((3 * Segment) + 1));

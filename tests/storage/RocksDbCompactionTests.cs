@@ -116,11 +116,41 @@ public sealed class RocksDbCompactionTests : StorageContract<RocksDbProvider>
             Store.Flush();
         }
 
-        Assert.AreEqual(2 * Files * RowBytes, Store.CompactionBytes);
+        Assert.AreEqual(2 * Files * RowBytes, Store.CompactionBytes, delta: RowBytes / 16);
 
         Store.Reclaim();
         await Eventually.HoldsAsync("the compaction has ended", () => !Store.IsReclaiming);
-        Assert.AreEqual(0, Store.CompactionBytes);
+        Assert.AreEqual(2 * RowBytes, Store.CompactionBytes, delta: RowBytes / 16, "a delete would rewrite the one file");
+    }
+
+    /// <summary>A load goes to the lowest level in which it overlaps nothing.</summary>
+    [TestMethod]
+    [DataRow(0, RowCount - 1)]
+    [DataRow(5, 20)]
+    [DataRow(RowCount - 2, RowCount - 1)]
+    public void CompactionBytes_CoverALowerFile_WithTheFilesBelowIt(int first, int last)
+    {
+        FillLastLevel();
+
+        Store.Load(SortedRows(first, last));
+
+        Assert.AreEqual((2L + last - first + 1) * RowBytes, Store.CompactionBytes, delta: RowBytes / 4);
+    }
+
+    /// <summary>Directly above the last level, its file could only be compacted with all of that level at once.</summary>
+    [TestMethod]
+    public void Commit_OfAWideSortedBatch_AboveEmptyLevels_NeedsNoLargeCompaction()
+    {
+        FillLastLevel();
+        WriteBatch batch = SortedRows(0, RowCount - 1);
+
+        Store.Commit(batch);
+
+        Assert.IsLessThan(4 * RowBytes, Store.CompactionBytes);
+        foreach (BatchRow row in batch)
+        {
+            Assert.IsTrue(row.Value.SequenceEqual(Store.Get(row.Key)));
+        }
     }
 
     [TestMethod]
@@ -163,6 +193,23 @@ public sealed class RocksDbCompactionTests : StorageContract<RocksDbProvider>
         batch.Put(RowKey.ToArray([RowCount - 1]), "last"u8);
         db.Write(batch);
         db.Flush();
+    }
+
+    private static WriteBatch SortedRows(params int[] rows)
+    {
+        var random = new Random(rows.Sum());
+        var batch = new WriteBatch();
+        Array.ForEach(rows, row => batch.Put([1, (byte)row], Bytes(random, RowBytes)));
+        batch.Sort();
+        return batch;
+    }
+
+    /// <summary>Each row is a file. The commit makes the levels small, and level 0 gets a row that overlaps none of the others.</summary>
+    private void FillLastLevel()
+    {
+        Store.Resize(new StoreMemory(RowBytes, 2 * RowBytes));
+        Commit(Store, static batch => batch.Put([0], [0]));
+        Enumerable.Range(0, RowCount).ToList().ForEach(row => Store.Load(SortedRows(row)));
     }
 
     private void Fill(ProviderSettings settings)

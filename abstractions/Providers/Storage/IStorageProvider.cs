@@ -35,7 +35,7 @@ public interface IStore : IDisposable
     /// <summary>Bytes the store takes on disk, about.</summary>
     long SizeBytes { get; }
 
-    /// <summary>The free space that its next compaction needs, if that cannot be done in smaller steps.</summary>
+    /// <summary>The free space that its largest indivisible compaction needs. At most <see cref="SizeBytes"/>.</summary>
     long CompactionBytes => 0;
 
     /// <summary>How large a batch the store takes in best; it gets smaller ones where memory is short.</summary>

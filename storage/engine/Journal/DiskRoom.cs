@@ -65,7 +65,7 @@ internal sealed class DiskRoom(Func<long?> freeBytes, Func<long> unstoredBytes, 
     /// <summary>The store is open. On a disk that is nearly full it may hold what was deleted before.</summary>
     /// <param name="spareBytes">What the store wants beside its files in order to work.</param>
     /// <param name="storedBytes">What its files take.</param>
-    /// <param name="compactionBytes">What its next compaction needs.</param>
+    /// <param name="compactionBytes">What its largest compaction needs.</param>
     public void Begin(long spareBytes, Func<long> storedBytes, Func<long> compactionBytes)
     {
         (_storedBytes, _compactionBytes) = (storedBytes, compactionBytes);
@@ -78,8 +78,8 @@ internal sealed class DiskRoom(Func<long?> freeBytes, Func<long> unstoredBytes, 
     /// <returns>0 when there may be none.</returns>
     public long Grant(long bytesLeast)
     {
-        // If the next compaction does not fit, no delete frees any space. What checkpoints add to it, they free in the journal, except for a segment.
-        long headroom = Math.Max(Headroom, _compactionBytes() + Math.Min(segmentBytes, unstoredBytes()));
+        // If a compaction does not fit, no delete frees any space. None is larger than the store, which is cheaper to measure.
+        long headroom = Has(Math.Max(segmentBytes, bytesLeast), _storedBytes()) ? 0 : Math.Max(Headroom, _compactionBytes());
         foreach (long bytes in (ReadOnlySpan<long>)[Math.Max(segmentBytes, bytesLeast), Math.Max(SmallBytes, bytesLeast)])
         {
             if (Has(bytes, headroom))
@@ -106,7 +106,7 @@ internal sealed class DiskRoom(Func<long?> freeBytes, Func<long> unstoredBytes, 
         _isMissed = false;
     }
 
-    /// <summary>What comes into the segment is written to the store as well.</summary>
+    /// <summary>The content of a segment is also written to the store, and again by compaction. Earlier segments are released before that.</summary>
     private bool Has(long bytes, long spare) =>
-        freeBytes() is not { } free || free >= bytes + Math.Max(bytes, segmentBytes) + unstoredBytes() + BytesKept + spare;
+        freeBytes() is not { } free || free >= bytes + Math.Max(2 * bytes, segmentBytes) + unstoredBytes() + BytesKept + spare;
 }

@@ -156,6 +156,27 @@ internal static unsafe partial class CApi
     public static partial nint rocksdb_property_value(Handle db, string name);
 
     [LibraryImport(Library.Name)]
+    public static partial nint rocksdb_livefiles(Handle db);
+
+    [LibraryImport(Library.Name)]
+    public static partial int rocksdb_livefiles_count(Handle files);
+
+    [LibraryImport(Library.Name)]
+    public static partial int rocksdb_livefiles_level(Handle files, int index);
+
+    [LibraryImport(Library.Name)]
+    public static partial nuint rocksdb_livefiles_size(Handle files, int index);
+
+    [LibraryImport(Library.Name)]
+    public static partial byte* rocksdb_livefiles_smallestkey(Handle files, int index, out nuint length);
+
+    [LibraryImport(Library.Name)]
+    public static partial byte* rocksdb_livefiles_largestkey(Handle files, int index, out nuint length);
+
+    [LibraryImport(Library.Name)]
+    public static partial void rocksdb_livefiles_destroy(nint files);
+
+    [LibraryImport(Library.Name)]
     public static partial nint rocksdb_get_pinned(Handle db, Handle options, ReadOnlySpan<byte> key, nuint keyLength, ref nint error);
 
     [LibraryImport(Library.Name)]

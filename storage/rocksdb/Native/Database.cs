@@ -48,18 +48,10 @@ internal sealed unsafe class Database : IDisposable
     /// <summary>The size of the finished files, including those that only open scans still use.</summary>
     public long FileBytes => long.Parse(GetProperty("rocksdb.total-sst-files-size"), CultureInfo.InvariantCulture);
 
-    /// <summary>The size of level 0 and of the level that it is merged into, which one compaction rewrites together.</summary>
-    public long LevelZeroCompactionBytes
-    {
-        get
-        {
-            // Two header lines, then the number, file count and megabytes of each level.
-            long[] megabytes = [.. GetProperty("rocksdb.levelstats").Split('\n', StringSplitOptions.RemoveEmptyEntries).Skip(2)
-                .Select(static line => long.Parse(line.AsSpan(line.LastIndexOf(' ')), CultureInfo.InvariantCulture))];
-            int baseLevel = int.Parse(GetProperty("rocksdb.base-level"), CultureInfo.InvariantCulture);
-            return megabytes is [> 0, ..] ? (megabytes[0] + megabytes[baseLevel]) << 20 : 0;
-        }
-    }
+    /// <summary>The level that level 0 is merged into.</summary>
+    public int BaseLevel => int.Parse(GetProperty("rocksdb.base-level"), CultureInfo.InvariantCulture);
+
+    public LiveFiles ListFiles() => new(_db);
 
     public byte[]? Get(ReadOnlySpan<byte> key) => Get(key, _reading);
 
