@@ -57,18 +57,16 @@ internal sealed class IncarnationGuard(IReplica replica, PartitionKeeper keeper,
             return;
         }
 
+        _confirmUntil ??= now + ConfirmMilliseconds;
         ClusterMember[] silent = [.. _view.Members.Where(m => !m.IsSelf && m.State != MemberState.Left && !_reported.Contains(m.Origin.Node))];
         bool isAnyAbsent = !_view.Unmet.All(_reported.Contains) || Array.Exists(silent, static m => m.State == MemberState.Down);
-        bool givesUp = now >= (_confirmUntil ??= now + ConfirmMilliseconds) || (keeper.IsSettled && isAnyAbsent);
-
-        // After a write of this run, as of a resumed command, the journal already tells peers that the origin is complete.
-        if (givesUp ? replica.Journal.OwnBytes > 0 : keeper.IsSettled && silent.Length == 0)
+        if (now >= _confirmUntil || (keeper.IsSettled && isAnyAbsent))
+        {
+            GiveUp();
+        }
+        else if (keeper.IsSettled && silent.Length == 0)
         {
             keeper.IsOriginUnconfirmed = false;
-        }
-        else if (givesUp)
-        {
-            _ = TryReplace(NextIncarnation(replica, random), isComplete: false);
         }
     }
 
@@ -102,6 +100,19 @@ internal sealed class IncarnationGuard(IReplica replica, PartitionKeeper keeper,
     }
 
     private static ushort NextIncarnation(IReplica replica, Random random) => checked((ushort)(replica.Origin.Incarnation + random.Next(1, UncleanStepMax)));
+
+    private void GiveUp()
+    {
+        if (replica.Journal.OwnBytes == 0)
+        {
+            _ = TryReplace(NextIncarnation(replica, random), isComplete: false);
+        }
+        else
+        {
+            // After a write of this run, as of a resumed command, the journal already tells peers that the origin is complete.
+            keeper.IsOriginUnconfirmed = false;
+        }
+    }
 
     private bool IsOfAnotherRun(Stamp stamp) => replica.Origin == _untold || stamp > (IsUnconfirmed ? replica.ClosedAtStart : replica.Applied[replica.Origin]);
 
