@@ -429,11 +429,8 @@ internal sealed class PartitionKeeper : IPeerProtocol
         PeerHoldings peer = PeerOf(node);
         _isStale |= peer.Origin != status.Origin;
         peer.Hear(status);
-        if (peer.Lacks is { } lacks && lacks.Entries.All(entry => status.Applied[entry.Key] >= entry.Value || !IsWriter(entry.Key)))
-        {
-            peer.Lacks = null;
-        }
-
+        peer.Lacks = UnlessApplied(peer.Lacks, status.Applied);
+        peer.LacksSinceFull = UnlessApplied(status.IsFull ? _replica.Applied : peer.LacksSinceFull, status.Applied);
         if (status.Applied.Entries.Any(entry => entry.Value > AppliedElsewhere[entry.Key] && !IsWriter(entry.Key)))
         {
             VersionVector applied = status.Applied.Clone();
@@ -640,6 +637,9 @@ internal sealed class PartitionKeeper : IPeerProtocol
             _replica.Copies.WrittenIn(partition) is not { Earlier.Value: > 0 } written ||
             Array.TrueForAll(OtherOwners(partition), owner => OutgoingTransfers.HasPast(owner, partition, written, past)));
     }
+
+    private VersionVector? UnlessApplied(VersionVector? lacks, VersionVector applied) =>
+        lacks?.Entries.Any(entry => applied[entry.Key] < entry.Value && IsWriter(entry.Key)) == true ? lacks : null;
 
     private int BestFreshnessOf(ushort partition) => _peers.Regional.Max(peer => peer.FreshnessOf(partition));
 

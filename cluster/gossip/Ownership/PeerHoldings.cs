@@ -49,6 +49,9 @@ internal sealed class PeerHoldings(ushort node)
     /// <summary>What this node had applied when the two were connected; null once the peer has that too.</summary>
     public VersionVector? Lacks { get; set; }
 
+    /// <summary>What this node had applied when the peer last reported a full disk; null once the peer has that too.</summary>
+    public VersionVector? LacksSinceFull { get; set; }
+
     /// <summary>When it last brought something of a partition that this node waits for.</summary>
     public long BroughtAt { get; set; }
 
@@ -165,7 +168,7 @@ internal sealed class PeerHoldings(ushort node)
     /// <summary>How likely its copy of a partition is up to date; 0 when it has none. Who serves has caught up once, and
     /// may have been cut off since.</summary>
     public int FreshnessOf(ushort partition) =>
-        !Holds(partition) ? 0 : 1 + (IsServing ? 2 : 0) + (Lacks is null && Holding!.Whole.Contains(partition) ? 1 : 0);
+        !Holds(partition) ? 0 : 1 + (IsServing ? 2 : 0) + (Lacks is null && LacksSinceFull is null && Holding!.Whole.Contains(partition) ? 1 : 0);
 
     /// <summary>Whether it has a complete copy of a partition and can be asked for it.</summary>
     public bool Holds(ushort partition) => Held.Contains(partition);

@@ -37,6 +37,9 @@ internal sealed class LeaseSource(ushort node, long now)
     /// <summary>What it stores; null while it is not serving or not caught up.</summary>
     public Holding? Holding { get; set; }
 
+    /// <summary>Whether it lacks writes because its disk is or was full. It then ranks as slow.</summary>
+    public bool IsStalled { get; private set; }
+
     /// <summary>In milliseconds; 0 while unknown.</summary>
     public long RoundTrip { get; set; }
 
@@ -80,6 +83,17 @@ internal sealed class LeaseSource(ushort node, long now)
     }
 
     public void Hear(long now) => Volatile.Write(ref _heardAt, now);
+
+    /// <summary>A stall ends its leases, since it cannot push the writes that it lacks.</summary>
+    public void SetStalled(bool isStalled)
+    {
+        if (isStalled && !IsStalled)
+        {
+            BeginEpoch();
+        }
+
+        IsStalled = isStalled;
+    }
 
     public void BeginEpoch()
     {

@@ -45,6 +45,7 @@ internal sealed class ReplicaChoice(ReadOptions options, LeaseTable table)
             LeaseSource source = Of(peer.Node);
             source.RoundTrip = streams.RoundTripTo(peer.Node);
             source.Holding = peer is { IsServing: true, Lacks: null } ? peer.Holding : null;
+            source.SetStalled(peer.LacksSinceFull is not null);
         }
     }
 
@@ -85,7 +86,7 @@ internal sealed class ReplicaChoice(ReadOptions options, LeaseTable table)
     private bool WinsTie(LeaseSource one, LeaseSource other, List<LeaseSource>? asked) =>
         asked is not null && !asked.Contains(other) && asked.Contains(one) && !IsBetter(other, one);
 
-    private bool IsSlow(LeaseSource source) => source.SlowUntil > table.Now;
+    private bool IsSlow(LeaseSource source) => source.IsStalled || source.SlowUntil > table.Now;
 
     private bool IsInOtherZone(ushort node) => _view?.Find(node)?.Zone != _view?.Self.Zone;
 }

@@ -303,6 +303,7 @@ internal sealed class Replicator(
                 SyncAsked = syncs.Asked,
                 SyncDone = syncDone,
                 HasUnmetMembers = _hasUnmetMembers,
+                IsFull = !replica.IsWritable,
             }.Write(_message);
             Send(session, Lane.Prompt, _message.ToArray());
         }

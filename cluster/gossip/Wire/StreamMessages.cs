@@ -104,7 +104,7 @@ internal readonly record struct AcknowledgeMessage(JournalCursor Cursor, long Sy
 
 /// <summary><c>kind u8 | origin u32 | journal 16 | incarnation u16 | end i64 | holding u32 | applied vector |
 /// expired through u64 | sync asked u64 | sync done u64</c>. Earlier versions neither send nor read the last three, and
-/// nothing waits for them then. A trailing byte 1, which they ignore, is <see cref="HasUnmetMembers"/>.</summary>
+/// nothing waits for them then. Two optional bytes follow, <see cref="HasUnmetMembers"/> and <see cref="IsFull"/>, which they ignore.</summary>
 /// <param name="Origin">Who writes.</param>
 /// <param name="End">Where its journal ends.</param>
 /// <param name="Holding">The version of what it holds (see HoldingMessage).</param>
@@ -123,6 +123,9 @@ internal readonly record struct StatusMessage(Origin Origin, JournalCursor End, 
     /// <summary>Whether it remembers members that it has not seen since its start, and so cannot gossip about.</summary>
     public bool HasUnmetMembers { get; init; }
 
+    /// <summary>Whether its journal refuses writes, so that its peers' streams stall.</summary>
+    public bool IsFull { get; init; }
+
     public void Write(RecordWriter writer)
     {
         writer.WriteByte((byte)MessageKind.Status);
@@ -133,9 +136,10 @@ internal readonly record struct StatusMessage(Origin Origin, JournalCursor End, 
         writer.WriteUInt64(ExpiredThrough.Value);
         writer.WriteUInt64(SyncAsked);
         writer.WriteUInt64(SyncDone);
-        if (HasUnmetMembers)
+        if (HasUnmetMembers || IsFull)
         {
-            writer.WriteByte(1);
+            writer.WriteByte(HasUnmetMembers ? (byte)1 : (byte)0);
+            writer.WriteByte(IsFull ? (byte)1 : (byte)0);
         }
     }
 
@@ -149,6 +153,7 @@ internal readonly record struct StatusMessage(Origin Origin, JournalCursor End, 
             SyncAsked = reader.ReadUInt64(),
             SyncDone = reader.ReadUInt64(),
             HasUnmetMembers = reader.Remaining > 0 && reader.ReadByte() == 1,
+            IsFull = reader.Remaining > 0 && reader.ReadByte() == 1,
         };
     }
 }

@@ -122,6 +122,35 @@ public sealed class FullReplicaTests : IDisposable
         Assert.AreEqual($":{Keys}", SampleData.Answer(client.Call(["DEL", .. Enumerable.Range(0, Keys).Select(SampleData.Key)])));
     }
 
+    /// <summary>A third of the keys are remote for the reader, and the full node is the first owner of half of those.</summary>
+    [TestMethod]
+    public async Task FullDisk_WhenSharded_OtherNodesReadFromTheOwnerThatHasTheWrites()
+    {
+        const int Keys = 300;
+        (_nodes.Settings["MAREKVS_PARTIAL"], _nodes.Settings["MAREKVS_SEGMENT"]) = ("true", "1mb");
+        using NodeProcess first = await _nodes.StartOnRoomyDiskAsync(1), full = await _nodes.StartOnSmallDiskAsync(2), third = await _nodes.StartOnRoomyDiskAsync(3);
+        using RespClient writer = first.Connect(), client = full.Connect(), reader = third.Connect();
+        await FullDiskNodes.AwaitServingAsync(writer, client, reader);
+        SampleData.Write(writer, 0, Keys / 2, valueBytes: 10);
+        await Eventually.HoldsAsync("the reader has the first keys", () => SampleData.Faults(reader, Enumerable.Range(0, Keys / 2), valueBytes: 10).Count == 0);
+
+        // The second use caches them.
+        SampleData.Faults(reader, Enumerable.Range(0, Keys / 2), valueBytes: 10);
+        _nodes.Disk.Fill();
+        await Eventually.HoldsAsync("its journal is full", () =>
+        {
+            SampleData.Write(writer, Keys, Keys, valueBytes: 1000);
+            return IsFull(client);
+        });
+
+        SampleData.Write(writer, 0, Keys, valueBytes: 2000);
+
+        await Eventually.HoldsAsync("the reader lists all keys", () => reader.Call("KEYS", "sample:*").Items.Count == 2 * Keys);
+        await Eventually.HoldsAsync(
+            "the reader has all values, before its leases are renewed", Eventually.Patience / 2, () => SampleData.Faults(reader, Enumerable.Range(0, Keys), valueBytes: 2000).Count == 0);
+        Assert.IsTrue(IsFull(client));
+    }
+
     /// <summary>The new nodes take about half of the partitions. The full one lacks some of its peer's writes.</summary>
     [TestMethod]
     [DataRow(false)]
@@ -150,8 +179,6 @@ public sealed class FullReplicaTests : IDisposable
         await Reconnecting.HoldsAsync("it has dropped them", 2 * Eventually.Patience, full, static client =>
             client.Call("INFO", "cluster").Text.Contains(Dropped, StringComparison.Ordinal) && ServerFigures.InfoNumber(client, Dropped) > 1500);
 
-        // It would answer remote reads without the writes that it lacks.
-        full.Kill();
         using RespClient reader = third.Connect();
         await Eventually.HoldsAsync("no key is lost", () => SampleData.Faults(reader, Enumerable.Range(0, Keys), ValueBytes).Count == 0);
     }
