@@ -73,7 +73,7 @@ internal sealed class CompactionControl : IDisposable
     /// <summary>A manual compaction has succeeded, so the next automatic one may have less to write.</summary>
     public void NoteCompacted() => Change(() => _spaceAtFailure = null);
 
-    /// <summary>Limits a compaction to half of the free space, and ends the pause if that has grown. During the pause, it takes one file.</summary>
+    /// <summary>Limits a compaction to half of the free space, and ends the pause if that has grown. Until then, manual ones take the smallest steps.</summary>
     /// <remarks>Level 0 is compacted as a whole, with the level below, so those two have to be kept small instead. So do files.</remarks>
     public void FitToDisk() => Change(() =>
     {
