@@ -15,6 +15,8 @@ internal sealed class CompactionControl : IDisposable
     private const int UsualFilesMax = 20;
     private const int TightFilesMax = RocksDbSettings.NewFilesMerged + 1;
 
+    private const int EarlyFilesMerged = 2;
+
     private readonly Database _db;
     private readonly string _path;
     private readonly Lock _lock = new();
@@ -22,6 +24,7 @@ internal sealed class CompactionControl : IDisposable
     private long? _spaceAtFailure;
     private bool _isWanted;
     private bool _isSuspended;
+    private bool _isEarly;
     private bool _isDisposed;
 
     // What RocksDB was told last; null if it reported an error.
@@ -69,6 +72,16 @@ internal sealed class CompactionControl : IDisposable
     public bool TrySuspend() => Change(() => _isSuspended = true);
 
     public void Resume() => Change(() => _isSuspended = false);
+
+    /// <summary>Sets whether level 0 is compacted although it has few files. That has no effect while the disk is tight.</summary>
+    public void CompactEarly(bool isWanted) => Change(() =>
+    {
+        if (_isEarly != (isWanted && !IsDiskTight))
+        {
+            _isEarly = !_isEarly;
+            _db.TrySetOptions(("level0_file_num_compaction_trigger", _isEarly ? EarlyFilesMerged : RocksDbSettings.NewFilesMerged));
+        }
+    });
 
     /// <summary>A manual compaction has succeeded, so the next automatic one may have less to write.</summary>
     public void NoteCompacted() => Change(() => _spaceAtFailure = null);

@@ -10,7 +10,7 @@ internal static class CompactionSize
     {
         using LiveFiles files = db.ListFiles();
         ILookup<int, int> levels = Enumerable.Range(0, files.Count).ToLookup(files.LevelOf);
-        long largest = levels.Contains(0) ? levels[0].Concat(levels[db.BaseLevel]).Sum(files.BytesOf) : 0;
+        long largest = levels.Contains(0) ? OfLevelZero(files, db.BaseLevel) : 0;
         foreach (IGrouping<int, int> level in levels.Where(static level => level.Key > 0))
         {
             largest = Math.Max(largest, LargestOverlap(files, level, [.. levels[level.Key + 1]]));
@@ -18,6 +18,16 @@ internal static class CompactionSize
 
         return largest;
     }
+
+    /// <summary>Level 0 with the level that it is merged into.</summary>
+    public static long OfLevelZero(Database db)
+    {
+        using LiveFiles files = db.ListFiles();
+        return OfLevelZero(files, db.BaseLevel);
+    }
+
+    private static long OfLevelZero(LiveFiles files, int baseLevel) =>
+        Enumerable.Range(0, files.Count).TakeWhile(file => files.LevelOf(file) <= baseLevel).Sum(files.BytesOf);
 
     private static long LargestOverlap(LiveFiles files, IEnumerable<int> upper, int[] lower)
     {

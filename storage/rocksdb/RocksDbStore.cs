@@ -32,6 +32,7 @@ internal sealed class RocksDbStore : IStore
     private readonly CompactionControl _control;
     private readonly RangeCompactor _compactor;
     private readonly SpaceReclaimer _reclaimer;
+    private readonly ReadCompaction _reads;
     private readonly SortedFiles _files;
     private readonly long? _givenCacheBytes;
     private readonly long? _givenBufferBytes;
@@ -70,6 +71,7 @@ internal sealed class RocksDbStore : IStore
                 _control = new CompactionControl(_db, _path) { BufferBytes = _wantedBufferBytes };
                 _compactor = new RangeCompactor(_db, _control, RocksDbSettings.CompactionThreads(context.Settings));
                 _reclaimer = new SpaceReclaimer(_db, _control, _compactor);
+                _reads = new ReadCompaction(_db, _control);
             }
             catch
             {
@@ -142,6 +144,7 @@ internal sealed class RocksDbStore : IStore
     public byte[]? Get(ReadOnlySpan<byte> key)
     {
         ObjectDisposedException.ThrowIf(_isDisposed, this);
+        _reads.NoteLookups(1);
         var row = new RowKey(key, stackalloc byte[RowKey.StackBytes]);
         try
         {
@@ -156,9 +159,15 @@ internal sealed class RocksDbStore : IStore
     public byte[]?[] MultiGet(IReadOnlyList<byte[]> keys)
     {
         ObjectDisposedException.ThrowIf(_isDisposed, this);
+        if (keys is [byte[] only])
+        {
+            return [Get(only)];
+        }
+
+        _reads.NoteLookups(keys.Count);
         try
         {
-            return keys is [byte[] only] ? [Get(only)] : _db.MultiGet(RowKey.Concatenate(keys, out nint[] lengths), lengths);
+            return _db.MultiGet(RowKey.Concatenate(keys, out nint[] lengths), lengths);
         }
         catch (RocksDbException e)
         {
@@ -183,6 +192,7 @@ internal sealed class RocksDbStore : IStore
 
         ResizeBuffers();
         _control.FitToDisk();
+        _control.CompactEarly(isWanted: false);
         List<DeletedRange> largeRanges = _reclaimer.Inspect(batch);
         if (largeRanges.Sum(static range => range.Bytes) >= DroppedBuffersMin * _bufferBytes)
         {
@@ -291,6 +301,7 @@ internal sealed class RocksDbStore : IStore
         }
         finally
         {
+            _reads.Dispose();
             _reclaimer.Dispose();
             _control.Dispose();
             lock (_closing)
@@ -318,6 +329,7 @@ internal sealed class RocksDbStore : IStore
     private RocksDbScan Open(ReadOnlySpan<byte> from, ReadOnlySpan<byte> to, ScanKind kind)
     {
         ObjectDisposedException.ThrowIf(_isDisposed, this);
+        _reads.NoteScan();
         byte[] end = to.Length == 0 ? RowKey.End : RowKey.ToArray(to);
         return new RocksDbScan(_db, _path, RowKey.ToArray(from), end, kind);
     }

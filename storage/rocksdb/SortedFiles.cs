@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.Globalization;
 using Marekvs.Abstractions.Storage;
 using Marekvs.Storage.RocksDb.Native;
 
@@ -38,7 +37,7 @@ internal sealed class SortedFiles
     }
 
     /// <summary>Files that have not been merged with others.</summary>
-    public int NewFiles => int.Parse(_db.GetProperty("rocksdb.num-files-at-level0"), CultureInfo.InvariantCulture);
+    public int NewFiles => _db.LevelZeroFiles;
 
     /// <summary>Whether compaction lags.</summary>
     public bool AreTooMany => NewFiles >= NewFilesMax;

@@ -22,6 +22,9 @@ internal sealed class BlockCache : IDisposable
         _cache = new Handle(rocksdb_cache_create_lru_opts(options), rocksdb_cache_destroy);
     }
 
+    /// <summary>Whether new blocks displace others. Shards fill unevenly, and none to its last byte.</summary>
+    public bool IsFull => rocksdb_cache_get_usage(_cache) > _bytes / 8 * 7;
+
     /// <summary>Makes it the cache of a database that is yet to be opened.</summary>
     public void AddTo(Handle options)
     {

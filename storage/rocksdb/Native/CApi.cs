@@ -60,6 +60,9 @@ internal static unsafe partial class CApi
     public static partial void rocksdb_cache_set_capacity(Handle cache, nuint bytes);
 
     [LibraryImport(Library.Name)]
+    public static partial nuint rocksdb_cache_get_usage(Handle cache);
+
+    [LibraryImport(Library.Name)]
     public static partial nint rocksdb_block_based_options_create();
 
     [LibraryImport(Library.Name)]

@@ -13,7 +13,9 @@ internal sealed unsafe class Database : IDisposable
     private readonly Handle _plainOptions = new(rocksdb_options_create(), rocksdb_options_destroy);
     private readonly Handle _levelZeroOptions = new(rocksdb_options_create(), rocksdb_options_destroy);
     private readonly Handle _reading = new(rocksdb_readoptions_create(), rocksdb_readoptions_destroy);
+    private readonly Handle _readingUncached = new(rocksdb_readoptions_create(), rocksdb_readoptions_destroy);
     private readonly Handle _readingFiles = new(rocksdb_readoptions_create(), rocksdb_readoptions_destroy);
+    private readonly CacheAdmission _admission;
     private readonly Handle _db;
     private readonly Handle _family;
 
@@ -23,6 +25,7 @@ internal sealed unsafe class Database : IDisposable
         using var defaults = new Handle(rocksdb_options_create(), rocksdb_options_destroy);
         Cache = new BlockCache(cacheBytes);
         Cache.AddTo(defaults);
+        _admission = new CacheAdmission(() => Cache.IsFull);
         nint error = 0;
         rocksdb_get_options_from_string(defaults, options, _options, ref error);
         RocksDbException.ThrowIf(error);
@@ -36,6 +39,7 @@ internal sealed unsafe class Database : IDisposable
         RocksDbException.ThrowIf(error);
         _family = new Handle(rocksdb_get_default_column_family_handle(_db), rocksdb_column_family_handle_destroy);
         rocksdb_readoptions_set_read_tier(_readingFiles, PersistedTier);
+        rocksdb_readoptions_set_fill_cache(_readingUncached, 0);
     }
 
     public BlockCache Cache { get; }
@@ -48,12 +52,14 @@ internal sealed unsafe class Database : IDisposable
     /// <summary>The size of the finished files, including those that only open scans still use.</summary>
     public long FileBytes => long.Parse(GetProperty("rocksdb.total-sst-files-size"), CultureInfo.InvariantCulture);
 
+    public int LevelZeroFiles => int.Parse(GetProperty("rocksdb.num-files-at-level0"), CultureInfo.InvariantCulture);
+
     /// <summary>The level that level 0 is merged into.</summary>
     public int BaseLevel => int.Parse(GetProperty("rocksdb.base-level"), CultureInfo.InvariantCulture);
 
     public LiveFiles ListFiles() => new(_db);
 
-    public byte[]? Get(ReadOnlySpan<byte> key) => Get(key, _reading);
+    public byte[]? Get(ReadOnlySpan<byte> key) => Get(key, NextLookupOptions());
 
     /// <summary>Reads the values of keys that are concatenated in one buffer.</summary>
     public byte[]?[] MultiGet(ReadOnlySpan<byte> keys, ReadOnlySpan<nint> lengths)
@@ -70,7 +76,7 @@ internal sealed unsafe class Database : IDisposable
                 addresses[i] = i == 0 ? (nint)first : addresses[i - 1] + lengths[i - 1];
             }
 
-            rocksdb_batched_multi_get_cf(_db, _reading, _family, (nuint)count, addresses, lengths, slices, errors, isSorted: 0);
+            rocksdb_batched_multi_get_cf(_db, NextLookupOptions(), _family, (nuint)count, addresses, lengths, slices, errors, isSorted: 0);
         }
 
         try
@@ -95,7 +101,7 @@ internal sealed unsafe class Database : IDisposable
     /// <summary>The length of a key and its value, or 0 if there is no such row.</summary>
     public long RowLength(ReadOnlySpan<byte> key)
     {
-        nint slice = Pin(key, _reading);
+        nint slice = Pin(key, NextLookupOptions());
         long length = slice == 0 ? 0 : (long)key.Length + ValueOf(slice).Length;
         rocksdb_pinnableslice_destroy(slice);
         return length;
@@ -104,7 +110,8 @@ internal sealed unsafe class Database : IDisposable
     /// <summary>Reads files only, never what is still in memory.</summary>
     public byte[]? GetPersisted(ReadOnlySpan<byte> key) => Get(key, _readingFiles);
 
-    public Iterator Iterate(byte[] from, byte[] to, ScanKind kind, bool byPrefix) => new(_db, from, to, kind, byPrefix);
+    public Iterator Iterate(byte[] from, byte[] to, ScanKind kind, bool byPrefix) =>
+        new(_db, from, to, kind, byPrefix, fillsCache: kind != ScanKind.Once && _admission.AdmitsNext());
 
     /// <summary>Fails where it would wait while much is on its way to files: on a full disk that is until somebody makes
     /// room.</summary>
@@ -224,6 +231,7 @@ internal sealed unsafe class Database : IDisposable
         _family.Dispose();
         _db.Dispose();
         _reading.Dispose();
+        _readingUncached.Dispose();
         _readingFiles.Dispose();
         _options.Dispose();
         _plainOptions.Dispose();
@@ -234,6 +242,8 @@ internal sealed unsafe class Database : IDisposable
     private static ReadOnlySpan<byte> ValueOf(nint slice) => new(rocksdb_pinnableslice_value(slice, out nuint length), (int)length);
 
     private static byte[]? Copy(nint slice) => slice == 0 ? null : ValueOf(slice).ToArray();
+
+    private Handle NextLookupOptions() => _admission.AdmitsNext() ? _reading : _readingUncached;
 
     private nint Pin(ReadOnlySpan<byte> key, Handle options)
     {
