@@ -125,6 +125,7 @@ internal static class ElementBundle
         }
 
         ReadOnlySpan<byte> previous = [];
+        ElementTree.Position last = default;
         for (int row = 0; row < bundle.Count; row++)
         {
             ReadOnlySpan<byte> suffix = bundle.SuffixAt(row);
@@ -142,7 +143,9 @@ internal static class ElementBundle
             }
             else
             {
-                (tree ??= new ElementTree(packed[..end].ToArray(), row)).Add(suffix, state, ElementMarks.Stored);
+                tree ??= new ElementTree(packed[..end].ToArray(), row);
+                ElementTree.Position place = last.Leaf is { } leaf ? new(leaf, ~(last.Index + 1)) : tree.Find(suffix);
+                last = tree.Add(place, suffix, state, ElementMarks.Stored);
             }
         }
 

@@ -97,6 +97,7 @@ internal sealed class KeyPacking(KeyspaceData data)
             if (!entry.IsDropped && (IsHot(shard, entry) || !shard.TryPack(entry)))
             {
                 shard.Hot.Add(entry);
+                shard.HotBundleBytes += BundleBytesOf(entry);
                 shard.HotUsedSince = Math.Min(shard.HotUsedSince, entry.LastUsedSeconds);
             }
         }
@@ -107,14 +108,21 @@ internal sealed class KeyPacking(KeyspaceData data)
     private bool IsHot(Shard shard, KeyEntry entry) =>
         !IsEager && shard.Hot.Count < _hotEntriesMax && (entry.Version > 2 || MayStayUnpacked(shard, entry));
 
-    /// <summary>For a key that has seen few writes. An unpacked collection would displace several packed keys from a full shard.</summary>
+    /// <summary>For a key that has seen few writes. An unpacked collection displaces several packed keys from a full shard, so they get only
+    /// a small part of it. The more often one is written, the sooner it gets in, and the clock hand packs those that fall out of use.</summary>
     private bool MayStayUnpacked(Shard shard, KeyEntry entry)
     {
         bool areFew = shard.Hot.Count < _fewEntries;
-        return entry.Elements is { Tree.Count: >= CostlyRecords } elements
-            ? (areFew || (entry.Version > 0 && elements.IsBundled)) && !data.Memory.IsNearlyFull(shard)
-            : areFew;
+        if (entry.Elements is not { Tree.Count: >= CostlyRecords } elements)
+        {
+            return areFew;
+        }
+
+        bool isRewritten = entry.Version > 0 && elements.IsBundled;
+        return data.Memory.IsNearlyFull(shard) ? isRewritten && data.Memory.HasRoomForHotBundles(shard) : areFew || isRewritten;
     }
+
+    private static long BundleBytesOf(KeyEntry entry) => entry.Elements is { IsBundled: true, Tree.Count: >= CostlyRecords } ? entry.AccountedCost : 0;
 
     private void PackIdle(Shard shard, long now)
     {
@@ -129,7 +137,7 @@ internal sealed class KeyPacking(KeyspaceData data)
                 return;
             }
 
-            (left, shard.HotUsedSince) = (shard.Hot.Count, uint.MaxValue);
+            (left, shard.HotUsedSince, shard.HotBundleBytes) = (shard.Hot.Count, uint.MaxValue, 0);
         }
 
         Repeat(shard, int.MaxValue, () =>
@@ -151,6 +159,7 @@ internal sealed class KeyPacking(KeyspaceData data)
             if (!entry.IsDropped && entry.LastUsedSeconds > usedBefore)
             {
                 hot[kept++] = entry;
+                shard.HotBundleBytes += BundleBytesOf(entry);
                 shard.HotUsedSince = Math.Min(shard.HotUsedSince, entry.LastUsedSeconds);
                 continue;
             }

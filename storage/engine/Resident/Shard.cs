@@ -32,6 +32,9 @@ internal sealed class Shard
     /// <summary>All of them were used at this time or later: unix seconds.</summary>
     public uint HotUsedSince;
 
+    /// <summary>The memory of the unpacked bundles among them, as of when each was added or last checked for being idle.</summary>
+    public long HotBundleBytes;
+
     /// <summary>Lower bound of the stamp a running call may have taken, 0 for none.</summary>
     public ulong StampInFlight;
 
