@@ -159,11 +159,6 @@ internal sealed class RocksDbStore : IStore
     public byte[]?[] MultiGet(IReadOnlyList<byte[]> keys)
     {
         ObjectDisposedException.ThrowIf(_isDisposed, this);
-        if (keys is [byte[] only])
-        {
-            return [Get(only)];
-        }
-
         _reads.NoteLookups(keys.Count);
         try
         {

@@ -24,7 +24,7 @@ public sealed class RocksDbCacheTests : StorageContract<RocksDbProvider>
         store.Flush();
         foreach (int row in Enumerable.Range(Observed, earlierRows).Concat(Enumerable.Range(0, Observed * readsPerRow).Select(read => read / readsPerRow)))
         {
-            Assert.IsNotNull(store.Get(Key(row)));
+            Assert.IsNotNull(store.MultiGet([Key(row)])[0]);
         }
 
         using var emptied = new FileStream(Directory.GetFiles(Folder.Path, "*.sst").Single(), FileMode.Truncate, FileAccess.Write, FileShare.ReadWrite);

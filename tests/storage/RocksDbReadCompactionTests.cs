@@ -1,5 +1,4 @@
 using Marekvs.Abstractions;
-using Marekvs.Abstractions.Storage;
 using Marekvs.Storage.RocksDb;
 using Marekvs.Storage.RocksDb.Native;
 using Marekvs.Testing;

@@ -1,8 +1,9 @@
 namespace Marekvs.Storage.RocksDb.Native;
 
-/// <summary>Decides which reads add their blocks to the block cache: all while it has room, then one in eight (q-LRU).</summary>
-/// <remarks>The engine caches the rows that it reads, so most data blocks are not needed again, and would only displace indexes and filters.
-/// A block that is in frequent use still gets in soon. Races between threads merely change which reads are chosen.</remarks>
+/// <summary>Decides which <see cref="Database.MultiGet"/> calls add their blocks to the block cache: all while it has room, then one in eight (q-LRU).</summary>
+/// <remarks>The engine reads head rows that way. It caches them itself, and their neighbours are unrelated keys, so their blocks would only
+/// displace indexes and filters. A block in frequent use still gets in soon. Other reads are exempt, because adjacent elements are used together.
+/// Races between threads merely change which calls are chosen.</remarks>
 internal sealed class CacheAdmission(Func<bool> isCacheFull)
 {
     public const int ReadsPerAdmission = 8;

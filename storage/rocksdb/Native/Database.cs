@@ -59,12 +59,18 @@ internal sealed unsafe class Database : IDisposable
 
     public LiveFiles ListFiles() => new(_db);
 
-    public byte[]? Get(ReadOnlySpan<byte> key) => Get(key, NextLookupOptions());
+    public byte[]? Get(ReadOnlySpan<byte> key) => Get(key, _reading);
 
-    /// <summary>Reads the values of keys that are concatenated in one buffer.</summary>
+    /// <summary>Reads the values of keys that are concatenated in one buffer, subject to <see cref="CacheAdmission"/>.</summary>
     public byte[]?[] MultiGet(ReadOnlySpan<byte> keys, ReadOnlySpan<nint> lengths)
     {
+        Handle options = _admission.AdmitsNext() ? _reading : _readingUncached;
         int count = lengths.Length;
+        if (count == 1)
+        {
+            return [Get(keys, options)];
+        }
+
         var values = new byte[]?[count];
         Span<nint> addresses = new nint[3 * count];
         Span<nint> slices = addresses.Slice(count, count);
@@ -76,7 +82,7 @@ internal sealed unsafe class Database : IDisposable
                 addresses[i] = i == 0 ? (nint)first : addresses[i - 1] + lengths[i - 1];
             }
 
-            rocksdb_batched_multi_get_cf(_db, NextLookupOptions(), _family, (nuint)count, addresses, lengths, slices, errors, isSorted: 0);
+            rocksdb_batched_multi_get_cf(_db, options, _family, (nuint)count, addresses, lengths, slices, errors, isSorted: 0);
         }
 
         try
@@ -101,7 +107,7 @@ internal sealed unsafe class Database : IDisposable
     /// <summary>The length of a key and its value, or 0 if there is no such row.</summary>
     public long RowLength(ReadOnlySpan<byte> key)
     {
-        nint slice = Pin(key, NextLookupOptions());
+        nint slice = Pin(key, _reading);
         long length = slice == 0 ? 0 : (long)key.Length + ValueOf(slice).Length;
         rocksdb_pinnableslice_destroy(slice);
         return length;
@@ -110,8 +116,7 @@ internal sealed unsafe class Database : IDisposable
     /// <summary>Reads files only, never what is still in memory.</summary>
     public byte[]? GetPersisted(ReadOnlySpan<byte> key) => Get(key, _readingFiles);
 
-    public Iterator Iterate(byte[] from, byte[] to, ScanKind kind, bool byPrefix) =>
-        new(_db, from, to, kind, byPrefix, fillsCache: kind != ScanKind.Once && _admission.AdmitsNext());
+    public Iterator Iterate(byte[] from, byte[] to, ScanKind kind, bool byPrefix) => new(_db, from, to, kind, byPrefix);
 
     /// <summary>Fails where it would wait while much is on its way to files: on a full disk that is until somebody makes
     /// room.</summary>
@@ -242,8 +247,6 @@ internal sealed unsafe class Database : IDisposable
     private static ReadOnlySpan<byte> ValueOf(nint slice) => new(rocksdb_pinnableslice_value(slice, out nuint length), (int)length);
 
     private static byte[]? Copy(nint slice) => slice == 0 ? null : ValueOf(slice).ToArray();
-
-    private Handle NextLookupOptions() => _admission.AdmitsNext() ? _reading : _readingUncached;
 
     private nint Pin(ReadOnlySpan<byte> key, Handle options)
     {

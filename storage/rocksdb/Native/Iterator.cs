@@ -24,7 +24,7 @@ internal sealed unsafe class Iterator : IDisposable
     private bool _started;
     private bool _isAtRow;
 
-    public Iterator(Handle db, byte[] from, byte[] to, ScanKind kind, bool byPrefix, bool fillsCache)
+    public Iterator(Handle db, byte[] from, byte[] to, ScanKind kind, bool byPrefix)
     {
         _reverse = kind == ScanKind.Reverse;
         _bounds = Marshal.AllocHGlobal(from.Length + to.Length);
@@ -33,7 +33,7 @@ internal sealed unsafe class Iterator : IDisposable
         rocksdb_readoptions_set_iterate_lower_bound(_options, _bounds, (nuint)from.Length);
         rocksdb_readoptions_set_iterate_upper_bound(_options, _bounds + from.Length, (nuint)to.Length);
         rocksdb_readoptions_set_total_order_seek(_options, Convert.ToByte(!byPrefix));
-        rocksdb_readoptions_set_fill_cache(_options, Convert.ToByte(fillsCache));
+        rocksdb_readoptions_set_fill_cache(_options, Convert.ToByte(kind != ScanKind.Once));
 
         // Files that only this iterator still needed are deleted in the background, not on the reader's time.
         rocksdb_readoptions_set_background_purge_on_iterator_cleanup(_options, 1);
