@@ -106,6 +106,7 @@ internal static class RocksDbSettings
         "stats_dump_period_sec=0",
 
         // Until the first flush, which brings what the journal had: on a full disk files can only be merged with its deletes.
+        // With room on the disk, RocksDbStore.ReclaimDeleted ends it too.
         "disable_auto_compactions=true",
 
         // Closing flushes by itself but keeps a failure to itself; the store flushes and reports instead.

@@ -248,6 +248,9 @@ internal sealed class RocksDbStore : IStore
         if (!_isLoading)
         {
             Reclaim(_reclaimer.AddWorthwhile);
+
+            // A node that is only read never flushes, and only a tight disk needs compaction to wait for that.
+            _control.IsWanted |= !_control.IsDiskTight;
         }
     }
 

@@ -15,11 +15,17 @@ public sealed class RocksDbReadCompactionTests : StorageContract<RocksDbProvider
             .Contains($"  level0_file_num_compaction_trigger={RocksDbSettings.NewFilesMerged}");
 
     [TestMethod]
-    [DataRow(false)]
-    [DataRow(true)]
-    public async Task ManyReads_WithoutWrites_HaveLevelZeroCompacted(bool scans)
+    [DataRow(false, false)]
+    [DataRow(true, false)]
+    [DataRow(true, true)]
+    public async Task ManyReads_WithoutWrites_HaveLevelZeroCompacted(bool scans, bool isReopened)
     {
         WriteOverlappingFiles(4);
+        if (isReopened)
+        {
+            Reopen().ReclaimDeleted();
+        }
+
         Assert.IsGreaterThan(8 * RowBytes, Store.SizeBytes);
 
         await Eventually.HoldsAsync("level 0 is compacted", () =>
