@@ -145,12 +145,12 @@ internal static class JsonUpdates
 
         if (removals is null || !matches.IsNested)
         {
-            matches.ForEach(key, editor, (key, node) => answer(key, node, update));
+            matches.ForEach(key, (key, node) => answer(key, node, update));
         }
         else if (call.Keyspace.IsSliced)
         {
             removals.Matches = matches.Contains;
-            matches.ForEach(key, editor, (key, node) =>
+            matches.ForEach(key, (key, node) =>
             {
                 editor.SkipsWrites = node.Type == type && removals.Contain(key, node);
                 answer(key, node, update);
@@ -158,7 +158,7 @@ internal static class JsonUpdates
         }
         else
         {
-            List<JsonNode> nodes = matches.ToList(key, editor);
+            List<JsonNode> nodes = matches.ToList(key);
             Update replay = UpdateInnerFirst(editor, key, nodes.Where(node => node.Type == type), update, writer);
             foreach (JsonNode node in nodes)
             {
@@ -207,7 +207,7 @@ internal static class JsonUpdates
         var text = new JsonText();
         text.Begin(JsonType.Array);
         using var matches = WriteTargets.Distinct(key, path, root);
-        matches.ForEach(key, editor, (key, node) =>
+        matches.ForEach(key, (key, node) =>
         {
             JsonNode result = node.IsNumber ? last = JsonNode.Literal(apply(key, node).Pack()) : JsonNode.Literal(new[] { (byte)JsonType.Null });
             count++;

@@ -1,5 +1,4 @@
 using System.Text;
-using Marekvs.Abstractions;
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
@@ -73,18 +72,19 @@ internal static class JsonWrites
             return Reply.WrongArity(call.Command);
         }
 
-        // A sliced command does not read its own writes, which a second path of one key may depend on.
-        var keys = new HashSet<byte[]>(BytesComparer.Instance);
-        for (int i = 1; i < call.Args.Count; i += 3)
-        {
-            keys.Add(call.Args[i].ToArray());
-        }
-
-        var editor = new JsonEditor(call.Keyspace, maySlice: keys.Count == call.Args.Count / 3);
+        using PendingWrites? pending = call.Keyspace.IsSliced ? new PendingWrites(call.Keyspace) : null;
+        var editor = new JsonEditor(call.Keyspace, pending);
         bool areAllSet = true;
         for (int i = 1; i < call.Args.Count; i += 3)
         {
-            areAllSet &= SetAt(call, i, editor, JsonParser.Parse(call.Args[i + 2]), "json.mset");
+            ReadOnlyMemory<byte> value = JsonParser.Parse(call.Args[i + 2]);
+            pending?.BeginStep(call.Args[i], value);
+            areAllSet &= SetAt(call, i, editor, value, "json.mset");
+        }
+
+        if (pending is not null)
+        {
+            WritePending(call, editor, pending);
         }
 
         return areAllSet ? Reply.Ok : Reply.Nil;
@@ -97,8 +97,7 @@ internal static class JsonWrites
         JsonNode? root = JsonKey.Open(call, 1, out Key key);
         using var matches = WriteTargets.Distinct(key, path, root);
         var editor = new JsonEditor(call.Keyspace);
-        matches.ForEach(
-            key, editor, matches.IsNested ? new NestedMerge(editor, matches.Contains, patch).Apply : (key, node) => MergePatch.Apply(editor, key, node, patch));
+        matches.ForEach(key, matches.IsNested ? new NestedMerge(editor, matches.Contains, patch).Apply : (key, node) => MergePatch.Apply(editor, key, node, patch));
 
         bool isNull = Packed.TypeOf(patch.Span) == JsonType.Null;
         bool isDone = matches.Count > 0 || (isNull && root is not null) || Add(editor, key, root, path, MergePatch.WithoutNulls(patch));
@@ -113,7 +112,7 @@ internal static class JsonWrites
         var editor = JsonEditor.ForTrim(call.Keyspace);
         JsonNode? root = JsonKey.Open(call, 1, out Key key);
         using var matches = WriteTargets.Outermost(key, path, root);
-        matches.ForEach(key, editor, editor.Remove);
+        matches.ForEach(key, editor.Remove);
         Notify(call, editor.HasWritten, "json.del", key);
         return Reply.Integer(matches.Count);
     }
@@ -126,7 +125,7 @@ internal static class JsonWrites
         var editor = JsonEditor.ForTrim(call.Keyspace);
         long cleared = 0;
         using var matches = WriteTargets.Outermost(key, path, root);
-        matches.ForEach(key, editor, (key, node) =>
+        matches.ForEach(key, (key, node) =>
         {
             if (node.IsNumber && node.Number(key).Float != 0)
             {
@@ -151,6 +150,18 @@ internal static class JsonWrites
         }
     }
 
+    private static void WritePending(in CommandCall call, JsonEditor editor, PendingWrites pending)
+    {
+        int opened = -1;
+        Key key = default;
+        foreach ((int step, JsonTarget target) in pending.ReadFinal())
+        {
+            key = step == opened ? key : JsonKey.Open(call, 1 + (3 * step));
+            opened = step;
+            editor.WritePending(key, target);
+        }
+    }
+
     /// <summary>Sets the value at the key and the path that begin at an argument.</summary>
     private static bool SetAt(
         in CommandCall call, int argument, JsonEditor editor, ReadOnlyMemory<byte> value, string eventName, bool mayAdd = true, bool mayReplace = true)
@@ -159,11 +170,11 @@ internal static class JsonWrites
         Key key = JsonKey.Open(call, argument);
 
         // A document that is replaced in any case need not be read.
-        JsonNode? root = path.IsRoot && mayAdd && mayReplace ? null : JsonNode.RootOf(key);
+        JsonNode? root = path.IsRoot && mayAdd && mayReplace ? null : editor.RootOf(key);
         using var matches = WriteTargets.Outermost(key, path, root);
         if (mayReplace)
         {
-            matches.ForEach(key, editor, (key, node) => editor.Replace(key, node, value));
+            matches.ForEach(key, (key, node) => editor.Replace(key, node, value));
         }
 
         bool isSet = matches.Count > 0 ? mayReplace : mayAdd && Add(editor, key, root, path, value);

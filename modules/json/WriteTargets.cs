@@ -33,7 +33,7 @@ internal sealed class WriteTargets : IDisposable
     public bool Contains(JsonNode node) => _seen!.Contains(node);
 
     /// <summary>Writes each. If they exceed the working memory, the command moves into slices, where writes do not disturb the search.</summary>
-    public void ForEach(Key key, JsonEditor editor, MatchVisitor write)
+    public void ForEach(Key key, MatchVisitor write)
     {
         if (_matches.IsHeld || key.Call.IsSliced)
         {
@@ -41,16 +41,16 @@ internal sealed class WriteTargets : IDisposable
             return;
         }
 
-        foreach (JsonNode node in ToList(key, editor))
+        foreach (JsonNode node in ToList(key))
         {
             write(key, node);
         }
     }
 
     /// <summary>Holds them all, unless they exceed the working memory and the command can move into slices.</summary>
-    public List<JsonNode> ToList(Key key, JsonEditor editor)
+    public List<JsonNode> ToList(Key key)
     {
-        if (!_matches.IsHeld && editor.MaySlice && key.Call.TryRunInSlices())
+        if (!_matches.IsHeld && key.Call.TryRunInSlices())
         {
             // This error is never sent.
             throw new JsonCommandException("ERR the command runs again in slices");

@@ -6,10 +6,11 @@ using Marekvs.Modules.Json.Values;
 
 namespace Marekvs.Modules.Json.Documents;
 
-/// <summary>The writes of one command. No operation reads what another has written, so the command can run in slices.</summary>
+/// <summary>The writes of one command. No operation reads what another has written, so large writes move the command into slices.
+/// All further operations of that run then do nothing.</summary>
 /// <param name="keyspace">The call; null while an RDB value is loaded.</param>
-/// <param name="maySlice">Whether large writes move the command into slices. All operations of this run then do nothing.</param>
-internal sealed class JsonEditor(KeyspaceCall? keyspace, bool maySlice = true)
+/// <param name="pending">If given, values that are set go there, until <see cref="WritePending"/>.</param>
+internal sealed class JsonEditor(KeyspaceCall? keyspace, PendingWrites? pending = null)
 {
     private const int RemovedPartsMax = 16;
 
@@ -19,24 +20,24 @@ internal sealed class JsonEditor(KeyspaceCall? keyspace, bool maySlice = true)
     private readonly RecordWriter _payload = new(capacity: 0) { Room = HeapRoom.OfProcess };
     private WriteMeter _meter = keyspace is null ? default : new WriteMeter(keyspace);
 
-    public bool MaySlice => maySlice;
-
     public bool HasWritten { get; private set; }
 
     /// <summary>Whether operations do nothing, because the command also removes the value that they are in.</summary>
     public bool SkipsWrites { get; set; }
 
-    private bool IsMetered => keyspace is not null && maySlice;
+    private bool IsMetered => keyspace is not null;
 
     /// <summary>An editor with a <see cref="WriteMeter.ForTrim"/>.</summary>
     public static JsonEditor ForTrim(KeyspaceCall keyspace) => new(keyspace) { _meter = WriteMeter.ForTrim(keyspace) };
 
+    /// <summary>The root value, as the <see cref="PendingWrites"/> leave it; null if there is none.</summary>
+    public JsonNode? RootOf(Key key) => pending is { RepeatsKey: true } ? JsonNode.RootOf(key, pending) : JsonNode.RootOf(key);
+
     /// <summary>Creates or replaces the document. The key keeps its time to live.</summary>
     public void SetRoot(Key key, ReadOnlyMemory<byte> value)
     {
-        // A delete is one record, however many it removes.
-        bool isDeleted = key.CountOf(JsonRecords.Part) > RemovedPartsMax && key.Deadline == Cell.NoDeadline && Charge(0) && key.Delete();
-        Set(key, JsonRecords.Root, name: [], slot: [], place: [], NewDot(key), value, isEmpty: isDeleted);
+        bool isDeleted = pending is null && TryDelete(key);
+        Set(key, parent: null, new JsonTarget(Name: [], Slot: [], Place: [], Position.Encode(NewDot(key))), value, isEmpty: isDeleted);
     }
 
     public void Replace(Key key, JsonNode node, ReadOnlyMemory<byte> value)
@@ -48,7 +49,7 @@ internal sealed class JsonEditor(KeyspaceCall? keyspace, bool maySlice = true)
         }
 
         CheckDepth(parent, value);
-        Set(key, JsonRecords.Part, NameOf(node), node.Slot, parent.Type == JsonType.Object ? node.Place : [], NewDot(key), value);
+        Set(key, parent, new JsonTarget(NameOf(node), node.Slot, node.MemberPlace.ToArray(), Position.Encode(NewDot(key))), value);
     }
 
     /// <summary>Adds a member at the end of an object that does not have it.</summary>
@@ -57,8 +58,13 @@ internal sealed class JsonEditor(KeyspaceCall? keyspace, bool maySlice = true)
         CheckDepth(parent, value);
         Dot dot = NewDot(key);
         byte[] place = Position.Of(Position.Between(default, default, dot), index: 0);
-        Set(key, JsonRecords.Part, [.. parent.Prefix, JsonRecords.Children, .. name], JsonRecords.Slot(parent.Prefix, JsonType.Object, name), place, dot, value);
+        byte[] slot = JsonRecords.Slot(parent.Prefix, JsonType.Object, name);
+        pending?.AddMember(parent, name, place);
+        Set(key, parent, new JsonTarget([.. parent.Prefix, JsonRecords.Children, .. name], slot, place, Position.Encode(dot)), value);
     }
+
+    /// <summary>Makes one of the <see cref="PendingWrites.ReadFinal"/> writes.</summary>
+    public void WritePending(Key key, in JsonTarget target) => Write(key, target, pending!.Value, isEmpty: target.Slot is [] && TryDelete(key));
 
     /// <summary>Inserts values before an index, which may be the length.</summary>
     public void Insert(Key key, JsonArray array, long index, List<ReadOnlyMemory<byte>> values)
@@ -164,23 +170,34 @@ internal sealed class JsonEditor(KeyspaceCall? keyspace, bool maySlice = true)
         }
     }
 
-    /// <summary>A container that is too large for one record is stored empty, with a record for each child.</summary>
-    private static bool IsSplit(ReadOnlySpan<byte> value) => value.Length > Limits.JsonPackedBytesMax && Packed.IsContainer(value);
+    private static ReadOnlySpan<byte> OwnPart(ReadOnlySpan<byte> value) => JsonRecords.IsSplit(value) ? Packed.Empty(Packed.TypeOf(value)) : value;
 
-    private static ReadOnlySpan<byte> OwnPart(ReadOnlySpan<byte> value) => IsSplit(value) ? Packed.Empty(Packed.TypeOf(value)) : value;
+    /// <summary>Deletes a document that is about to be replaced, if that pays: a delete is one record, however many it removes.</summary>
+    private bool TryDelete(Key key) => key.CountOf(JsonRecords.Part) > RemovedPartsMax && key.Deadline == Cell.NoDeadline && Charge(0) && key.Delete();
 
-    private void Set(Key key, RecordKind kind, byte[] name, byte[] slot, ReadOnlySpan<byte> place, Dot dot, ReadOnlyMemory<byte> value, bool isEmpty = false)
+    private void Set(Key key, JsonNode? parent, in JsonTarget target, ReadOnlyMemory<byte> value, bool isEmpty = false)
     {
-        byte[] generation = Position.Encode(dot);
-        Put(key, kind, name, Payload(generation, place, OwnPart(value.Span)));
+        if (pending is null)
+        {
+            Write(key, target, value, isEmpty);
+        }
+        else
+        {
+            pending.Add(parent, target);
+        }
+    }
+
+    private void Write(Key key, in JsonTarget target, ReadOnlyMemory<byte> value, bool isEmpty)
+    {
+        Put(key, target.Slot is [] ? JsonRecords.Root : JsonRecords.Part, target.Name, Payload(target.Generation, target.Place, OwnPart(value.Span)));
         if (!isEmpty)
         {
-            RemoveBelow(key, slot, slot);
+            RemoveBelow(key, target.Slot, target.Slot);
         }
 
-        if (IsSplit(value.Span))
+        if (JsonRecords.IsSplit(value.Span))
         {
-            PutChildren(key, JsonRecords.Prefix(slot, generation), value);
+            PutChildren(key, JsonRecords.Prefix(target.Slot, target.Generation), value);
         }
     }
 
@@ -197,12 +214,17 @@ internal sealed class JsonEditor(KeyspaceCall? keyspace, bool maySlice = true)
     /// <summary>Writes a child whose record name contains a dot of this command.</summary>
     private void PutChild(Key key, byte[] prefix, JsonType container, ReadOnlySpan<byte> id, byte[] place, ReadOnlyMemory<byte> value)
     {
+        if (pending?.IsReplacedLater(JsonRecords.Slot(prefix, container, id)) == true)
+        {
+            return;
+        }
+
         _name.Clear();
         _name.WriteBytes(prefix);
         _name.WriteByte(JsonRecords.Children);
         _name.WriteBytes(id);
         Put(key, JsonRecords.Part, _name.Written, Payload(default, place, OwnPart(value.Span)), Unused);
-        if (IsSplit(value.Span))
+        if (JsonRecords.IsSplit(value.Span))
         {
             PutChildren(key, JsonRecords.Prefix(JsonRecords.Slot(prefix, container, id), default), value);
         }

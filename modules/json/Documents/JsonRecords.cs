@@ -50,6 +50,9 @@ internal static class JsonRecords
         Test = static (name, payload) => !name.IsEmpty && Packed.IsValid(payload) && Packed.TypeOf(payload) is JsonType.Integer or JsonType.Float,
     };
 
+    /// <summary>A container that is too large for one record is stored empty, with a record for each child.</summary>
+    public static bool IsSplit(ReadOnlySpan<byte> value) => value.Length > Limits.JsonPackedBytesMax && Packed.IsContainer(value);
+
     public static void WritePayload(RecordWriter writer, ReadOnlySpan<byte> generation, ReadOnlySpan<byte> position, ReadOnlySpan<byte> value)
     {
         Span<byte> payload = writer.Reserve(2 + generation.Length + position.Length + value.Length);

@@ -29,6 +29,8 @@ public sealed class LargeDocumentTests
     [DataRow("MERGE k $.map..* '{\"b\":null,\"x\":1,\"o\":{\"y\":2,\"b\":{\"z\":null},\"x\":{\"q\":3},\"o\":{\"y\":null,\"o\":4}}}'")]
     [DataRow("MERGE k $..o '{\"o\":null,\"p\":{}}'", "MERGE k $.map.*..* null")]
     [DataRow("MSET k $.map.*.n {} k $.map.m5.n.x 1")]
+    [DataRow("MSET k $.numbers[1] 0 k $.map.*.n '{\"o\":1}' k $.map[?(@.s!=$.map.m0.s)].s '\"\"' k $..o '{\"n\":[]}' k $..n.o.n 2")]
+    [DataRow("MSET k $.map.m0.n 700 k $.map[?(@.n<=$.map.m0.n)].n -1")]
     public async Task Commands_WithASmallBudget_MatchThoseWithALargeOne(params string[] commands)
     {
         await using KeyspaceRunner small = Open(new RunnerSettings(MemoryMax: 2 * 1024 * 1024, ResidentElementsMax: 256));
