@@ -97,7 +97,8 @@ internal static class JsonWrites
         JsonNode? root = JsonKey.Open(call, 1, out Key key);
         using var matches = WriteTargets.Distinct(key, path, root);
         var editor = new JsonEditor(call.Keyspace);
-        matches.ForEach(key, matches.IsNested ? new NestedMerge(editor, matches.Contains, patch).Apply : (key, node) => MergePatch.Apply(editor, key, node, patch));
+        matches.ForEach(
+            key, matches.IsNested ? new NestedMerge(editor, matches.Contains, patch).Apply : (key, node) => MergePatch.Apply(editor, key, node, patch));
 
         bool isNull = Packed.TypeOf(patch.Span) == JsonType.Null;
         bool isDone = matches.Count > 0 || (isNull && root is not null) || Add(editor, key, root, path, MergePatch.WithoutNulls(patch));

@@ -123,5 +123,10 @@ internal sealed class PendingWrites(KeyspaceCall call) : IDisposable
     }
 
     /// <summary>Identifies a slot or a prefix of the current step's document.</summary>
-    private byte[] IdOf(ReadOnlySpan<byte> name) => [.. BitConverter.GetBytes(_steps[_step].Document), .. SHA256.HashData(name).AsSpan(0, 16)];
+    private byte[] IdOf(ReadOnlySpan<byte> name)
+    {
+        byte[] id = [0, 0, 0, 0, .. SHA256.HashData(name).AsSpan(0, 16)];
+        BinaryPrimitives.WriteInt32LittleEndian(id, _steps[_step].Document);
+        return id;
+    }
 }
