@@ -460,7 +460,7 @@ internal sealed class ConnectionLoop
         {
             if (woken is not null)
             {
-                await Task.WhenAny(woken, Task.Delay(ReadAheadRetry, _session.Clients.Time));
+                await WaitBrieflyAsync(woken);
             }
             else if (await ReadOnAsync())
             {
@@ -640,7 +640,7 @@ internal sealed class ConnectionLoop
                 !(_isTrusted && _input.Length < Limits.CommandBytesAheadMax && memory.MayReadAhead(_session) && _buffers.HasRoomForInput);
             if (_session.IsHeldBack || _input.HasEnded)
             {
-                await Task.WhenAny(taken, Task.Delay(ReadAheadRetry, _session.Clients.Time));
+                await WaitBrieflyAsync(taken);
             }
             else if (await ReadOnAsync())
             {
@@ -652,4 +652,8 @@ internal sealed class ConnectionLoop
         _session.IsHeldBack = false;
         return !_session.IsKilled;
     }
+
+#pragma warning disable CA2027 // The timer is short, and WaitAsync would create an exception for every poll.
+    private Task<Task> WaitBrieflyAsync(Task task) => Task.WhenAny(task, Task.Delay(ReadAheadRetry, _session.Clients.Time));
+#pragma warning restore CA2027
 }

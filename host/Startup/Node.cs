@@ -79,7 +79,7 @@ internal sealed class Node : IAsyncDisposable
         // over, while this one could take in nothing of what they write, and would answer with ever older data.
         while (!stop.IsCompleted && !_cluster.IsDistributed && !_data.TakesWrites())
         {
-            await Task.WhenAny(stop, Task.Delay(DiskCheckInterval, _blueprint.Time));
+            await stop.WaitAsync(DiskCheckInterval, _blueprint.Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
         bool isAgain = !stop.IsCompleted;

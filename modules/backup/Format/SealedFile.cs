@@ -1,5 +1,5 @@
+using System.IO.Compression;
 using System.Security.Cryptography;
-using ZstdSharp;
 
 namespace Marekvs.Modules.Backup.Format;
 
@@ -10,8 +10,10 @@ internal static class SealedFile
 
     public static byte[] Seal(ReadOnlySpan<byte> content)
     {
-        using var compressor = new Compressor(Level);
-        ReadOnlySpan<byte> frame = compressor.Wrap(content);
+        Span<byte> frame = new byte[ZstandardEncoder.GetMaxCompressedLength(content.Length)];
+        frame = ZstandardEncoder.TryCompress(content, frame, out int written, Level, ZstandardCompressionOptions.DefaultWindowLog2)
+            ? frame[..written]
+            : throw new InvalidOperationException($"{content.Length} bytes could not be compressed");
         return [.. SHA256.HashData(frame), .. frame];
     }
 
@@ -25,14 +27,16 @@ internal static class SealedFile
             throw new InvalidDataException($"{key} is damaged: its checksum is wrong");
         }
 
-        try
+        ReadOnlySpan<byte> frame = file.AsSpan(SHA256.HashSizeInBytes);
+        if (ZstandardDecoder.TryGetMaxDecompressedLength(frame, out long length) && length <= Array.MaxLength)
         {
-            using var decompressor = new Decompressor();
-            return decompressor.Unwrap(file.AsSpan(SHA256.HashSizeInBytes)).ToArray();
+            byte[] content = new byte[length];
+            if (ZstandardDecoder.TryDecompress(frame, content, out int written) && written == length)
+            {
+                return content;
+            }
         }
-        catch (ZstdException e)
-        {
-            throw new InvalidDataException($"{key} is damaged: {e.Message}", e);
-        }
+
+        throw new InvalidDataException($"{key} is damaged: it does not decompress");
     }
 }

@@ -99,7 +99,7 @@ public sealed class LuaState
     {
         ArgumentNullException.ThrowIfNull(chunk);
         ArgumentNullException.ThrowIfNull(globals);
-        return Invoke(new LuaValue((object)new Closure(chunk.Prototype, [], [], globals)));
+        return Invoke(new LuaValue((object)new Execution.Closure(chunk.Prototype, [], [], globals)));
     }
 
     /// <summary>Calls a function that a script left behind.</summary>

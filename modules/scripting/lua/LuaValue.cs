@@ -46,7 +46,7 @@ public struct LuaValue
     public readonly bool IsNumber => Reference is null;
 
     /// <summary>Whether it is a function, of Lua or of the host.</summary>
-    public readonly bool IsFunction => Reference is Closure or HostClosure;
+    public readonly bool IsFunction => Reference is Execution.Closure or HostClosure;
 
     /// <summary>What <c>type</c> says of it.</summary>
     public readonly string TypeName => Reference switch
@@ -54,7 +54,7 @@ public struct LuaValue
         null => "number",
         byte[] => "string",
         LuaTable => "table",
-        Closure or HostClosure => "function",
+        Execution.Closure or HostClosure => "function",
         LuaThread => "thread",
         LuaTag tag when tag == LuaTag.Nil => "nil",
         LuaTag tag when tag != LuaTag.Null => "boolean",

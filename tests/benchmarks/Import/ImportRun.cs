@@ -58,8 +58,9 @@ internal sealed class ImportRun(ImportOptions options)
         using RespClient client = RespClient.Connect(server.EndPoint);
         (long began, TimeSpan used, long peak) = (Time.GetTimestamp(), server.ProcessorTime, 0);
         Task loading = load(client);
-        while (await Task.WhenAny(loading, Task.Delay(TimeSpan.FromMilliseconds(50), Time)) != loading)
+        while (!loading.IsCompleted)
         {
+            await loading.WaitAsync(TimeSpan.FromMilliseconds(50), Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             peak = Math.Max(peak, server.AnonymousBytes);
         }
 

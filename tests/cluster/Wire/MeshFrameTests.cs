@@ -40,6 +40,15 @@ public sealed class MeshFrameTests
     }
 
     [TestMethod]
+    public void CompressedFrames_AreCompatibleWithTheLibraryOfEarlierNodes()
+    {
+        byte[] message = new Random(1).GetItems("abcd"u8, MeshFrames.FrameBytesMax);
+        using var decompressor = new Decompressor();
+        Assert.IsTrue(decompressor.Unwrap(Pack(compresses: true, message).AsSpan(12)).SequenceEqual(message));
+        CollectionAssert.AreEqual(message, Read(Sealed(Compressed(message)), decompresses: true).Messages.Single());
+    }
+
+    [TestMethod]
     public void LongMessage_IsCopiedOnce()
     {
         const int Length = 4 * MeshFrames.FrameBytesMax;
@@ -74,7 +83,7 @@ public sealed class MeshFrameTests
     [TestMethod]
     public void Stream_ThatEnds_IsToldOf()
     {
-        using var reader = new FrameReader(decompresses: false);
+        var reader = new FrameReader(decompresses: false);
         Assert.ThrowsExactly<EndOfStreamException>(() => reader.Add(0));
     }
 
@@ -140,7 +149,7 @@ public sealed class MeshFrameTests
 
     private static (List<byte[]> Messages, int Turns) Read(ReadOnlySpan<byte> frames, bool decompresses, int piece = int.MaxValue)
     {
-        using var reader = new FrameReader(decompresses);
+        var reader = new FrameReader(decompresses);
         (List<byte[]> messages, int turns) = ([], 0);
         for (int count; !frames.IsEmpty; frames = frames[count..])
         {
@@ -174,7 +183,7 @@ public sealed class MeshFrameTests
 
     private static byte[] Pack(bool compresses, params byte[][] messages)
     {
-        using var writer = new FrameWriter();
+        var writer = new FrameWriter();
         var stream = new MemoryStream();
         foreach (byte[] message in messages)
         {

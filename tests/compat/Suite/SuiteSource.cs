@@ -35,15 +35,10 @@ internal static class SuiteSource
         string cache = typeof(SuiteSource).Assembly.GetCustomAttributes<AssemblyMetadataAttribute>()
             .Single(attribute => attribute.Key == "SuiteCache").Value!;
         string script = Path.Combine(AppContext.BaseDirectory, "fetch-suite.sh");
-        using Process process = Process.Start(new ProcessStartInfo("bash", [script, cache, edition.Version])
-        {
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-        })!;
-        string complaint = process.StandardError.ReadToEnd();
-        process.WaitForExit();
-        return process.ExitCode == 0
-            ? process.StandardOutput.ReadToEnd().TrimEnd()
-            : throw Prerequisites.Missing($"Redis's test suite (Debian source package redis), which could not be fetched.\n{complaint}");
+        ProcessTextOutput result = Process.RunAndCaptureText("bash", [script, cache, edition.Version]);
+        return result.ExitStatus.ExitCode == 0
+            ? result.StandardOutput.TrimEnd()
+            : throw Prerequisites.Missing(
+                $"Redis's test suite (Debian source package redis), which could not be fetched.\n{result.StandardError}");
     }
 }

@@ -10,13 +10,7 @@ internal static class SystemCommand
     /// <returns>Its exit code and all it wrote.</returns>
     public static (int ExitCode, string Output) Run(string command, params string[] arguments)
     {
-        using var process = Process.Start(new ProcessStartInfo(Prerequisites.Program(command), arguments)
-        {
-            RedirectStandardError = true,
-            RedirectStandardOutput = true,
-        })!;
-        string output = process.StandardError.ReadToEnd() + process.StandardOutput.ReadToEnd();
-        process.WaitForExit();
-        return (process.ExitCode, output.Trim());
+        ProcessTextOutput result = Process.RunAndCaptureText(Prerequisites.Program(command), arguments);
+        return (result.ExitStatus.ExitCode, (result.StandardError + result.StandardOutput).Trim());
     }
 }

@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using System.Text;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Cluster;
@@ -6,6 +7,7 @@ using Marekvs.Modules.Backup.Format;
 using Marekvs.Modules.Backup.Stores;
 using Marekvs.Modules.Backup.Tools;
 using Marekvs.Testing;
+using ZstdSharp;
 
 namespace Marekvs.Host.Tests.Backups;
 
@@ -21,6 +23,31 @@ public sealed class BackupFormatTests : IDisposable
     {
         _store.Dispose();
         _directory.Dispose();
+    }
+
+    [TestMethod]
+    [DataRow(0)]
+    [DataRow(1)]
+    [DataRow(10_000_000)]
+    public void SealedFile_IsCompatibleWithTheLibraryOfEarlierVersions(int length)
+    {
+        byte[] content = new Random(length).GetItems("abcd"u8, length);
+        using var compressor = new Compressor(1);
+        using var decompressor = new Decompressor();
+
+        Assert.IsTrue(SealedFile.Open(WithChecksum(compressor.Wrap(content)), "file").AsSpan().SequenceEqual(content));
+        Assert.IsTrue(decompressor.Unwrap(SealedFile.Seal(content).AsSpan(SHA256.HashSizeInBytes)).SequenceEqual(content));
+    }
+
+    [TestMethod]
+    public void SealedFile_WithATruncatedFrameAndAValidChecksum_IsReportedAsDamaged()
+    {
+        byte[] frame = SealedFile.Seal(new Random(1).GetItems("abcd"u8, 200))[SHA256.HashSizeInBytes..];
+        for (int length = 1; length < frame.Length; length++)
+        {
+            byte[] file = WithChecksum(frame.AsSpan(0, length));
+            Assert.StartsWith("file is damaged", Assert.ThrowsExactly<InvalidDataException>(() => SealedFile.Open(file, "file")).Message);
+        }
     }
 
     [TestMethod]
@@ -124,6 +151,8 @@ public sealed class BackupFormatTests : IDisposable
             Assert.ThrowsExactly<InvalidDataException>(() => BackupTools.ParseTime(text), text);
         }
     }
+
+    private static byte[] WithChecksum(ReadOnlySpan<byte> frame) => [.. SHA256.HashData(frame), .. frame];
 
     private Layer Write(string prefix, Layer[] below, SortedDictionary<string, string> rows)
     {

@@ -46,7 +46,12 @@ public static class EarlierVersion
             }
 
             TarFile.ExtractToDirectory(archive, fresh, overwriteFiles: true);
-            if (Run(fresh, "dotnet", "build", "-c", "Release", "--nologo", "-v", "q", "-p:RunAnalyzers=false", "host") is { } error)
+
+            // It keeps its target framework, but today's SDK builds it and today's runtime runs it.
+            File.Copy(Path.Combine(repository, "global.json"), Path.Combine(fresh, "global.json"), overwrite: true);
+            if (Run(
+                fresh, "dotnet", "build", "-c", "Release", "--nologo", "-v", "q", "-p:RunAnalyzers=false", "-p:TreatWarningsAsErrors=false",
+                "-p:RollForward=Major", "-p:UseAppHost=false", "host") is { } error)
             {
                 throw error.Contains(SourceUnreachable, StringComparison.Ordinal)
                     ? Prerequisites.Missing($"a NuGet source for the packages of commit {commit}")
@@ -79,11 +84,8 @@ public static class EarlierVersion
             start.Environment.Remove(name);
         }
 
-        using Process process = Process.Start(start)!;
-        Task<string> errors = process.StandardError.ReadToEndAsync();
-        string output = process.StandardOutput.ReadToEnd();
-        process.WaitForExit();
-        return process.ExitCode == 0 ? null : output + errors.Result;
+        ProcessTextOutput result = Process.RunAndCaptureText(start);
+        return result.ExitStatus.ExitCode == 0 ? null : result.StandardOutput + result.StandardError;
     }
 
     private static bool IsOfBuild(string variable) =>

@@ -209,17 +209,10 @@ public sealed class NodeNetwork : IDisposable
 
     private static string[] Run(params string[] command)
     {
-        using Process process = Process.Start(new ProcessStartInfo(command[0], command[1..])
-        {
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-        })!;
-        Task<string> errors = process.StandardError.ReadToEndAsync();
-        string output = process.StandardOutput.ReadToEnd();
-        process.WaitForExit();
-        return process.ExitCode == 0
-            ? output.Split('\n')
-            : throw new InvalidOperationException($"{string.Join(' ', command)}: {errors.Result}");
+        ProcessTextOutput result = Process.RunAndCaptureText(command[0], command[1..]);
+        return result.ExitStatus.ExitCode == 0
+            ? result.StandardOutput.Split('\n')
+            : throw new InvalidOperationException($"{string.Join(' ', command)}: {result.StandardError}");
     }
 
     private static void TryRun(params string[] command)

@@ -40,7 +40,7 @@ public sealed class ManyLibrariesTests : IAsyncDisposable
             allocated[i] = GC.GetAllocatedBytesForCurrentThread() - before;
         }
 
-        Assert.IsLessThan(10_000, allocated[^10..].Min() - allocated[..10].Min());
+        Assert.IsLessThan(10_000, allocated.AsSpan(^10..).Min() - allocated.AsSpan(..10).Min());
         Assert.IsLessThan(200, _replicated.Length);
         Assert.AreEqual(Resp.Bulk("l250"), _node.Run("FCALL f250 0"));
     }

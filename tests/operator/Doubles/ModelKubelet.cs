@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Http.Json;
 using k8s.Models;
 using Marekvs.Operator.Model;
 

@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
+using System.IO.Compression;
 using Marekvs.Abstractions.Crdt;
-using ZstdSharp;
 
 namespace Marekvs.Cluster.Gossip.Transport.Mesh;
 
@@ -9,7 +9,7 @@ namespace Marekvs.Cluster.Gossip.Transport.Mesh;
 /// <remarks>It is handed what was received and waits for nothing: each layer of awaits would be paid for with every message.
 /// </remarks>
 /// <param name="decompresses">Whether the peer may compress.</param>
-internal sealed class FrameReader(bool decompresses) : IDisposable
+internal sealed class FrameReader(bool decompresses)
 {
     private const int LengthBytes = 4;
 
@@ -19,7 +19,6 @@ internal sealed class FrameReader(bool decompresses) : IDisposable
     // So much is read in a row before others have the thread, which serves clients too.
     private const int BytesInTurn = 1024 * 1024;
 
-    private Decompressor? _decompressor;
     private readonly byte[] _buffer = new byte[BufferBytes];
     private readonly byte[] _header = new byte[MeshFrames.HeaderBytes];
 
@@ -96,8 +95,6 @@ internal sealed class FrameReader(bool decompresses) : IDisposable
         return isOver;
     }
 
-    public void Dispose() => _decompressor?.Dispose();
-
     private byte[] JoinParts()
     {
         byte[] message = GC.AllocateUninitializedArray<byte>(_parts.Sum(part => part.Length));
@@ -152,17 +149,8 @@ internal sealed class FrameReader(bool decompresses) : IDisposable
         }
 
         byte[] plain = GC.AllocateUninitializedArray<byte>((int)length);
-        try
-        {
-            // There is room for what was announced; a frame that holds more fails.
-            _decompressor ??= new Decompressor();
-            return _decompressor.Unwrap(frame.AsSpan(LengthBytes), plain) == plain.Length
-                ? plain
-                : throw new RecordFormatException("a frame shorter than its declared length");
-        }
-        catch (ZstdException e)
-        {
-            throw new RecordFormatException($"a frame that does not decompress: {e.Message}");
-        }
+        return ZstandardDecoder.TryDecompress(frame.AsSpan(LengthBytes), plain, out int written) && written == plain.Length
+            ? plain
+            : throw new RecordFormatException($"a frame that does not decompress to its declared {length} bytes");
     }
 }

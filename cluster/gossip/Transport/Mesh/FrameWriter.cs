@@ -1,11 +1,11 @@
 using System.Buffers.Binary;
+using System.IO.Compression;
 using Marekvs.Abstractions.Crdt;
-using ZstdSharp;
 
 namespace Marekvs.Cluster.Gossip.Transport.Mesh;
 
 /// <summary>Packs messages into frames.</summary>
-internal sealed class FrameWriter : IDisposable
+internal sealed class FrameWriter
 {
     /// <summary>Frames worth one call to the system.</summary>
     private const int FullBytes = 64 * 1024;
@@ -16,10 +16,7 @@ internal sealed class FrameWriter : IDisposable
     /// <summary>The fastest level: links inside a cluster are fast, processors are shared with clients.</summary>
     private const int Level = 1;
 
-    private static readonly int FrameBound = Compressor.GetCompressBound(MeshFrames.FrameBytesMax) + LengthBytes;
-
-    private readonly RecordWriter _frames = new(FullBytes, FullBytes + MeshFrames.HeaderBytes + FrameBound);
-    private Compressor? _compressor;
+    private readonly RecordWriter _frames = new(FullBytes, FullBytes + MeshFrames.HeaderBytes + MeshFrames.FrameBytesMax);
 
     /// <summary>Frames that wait to be sent.</summary>
     public ReadOnlyMemory<byte> Frames => _frames.WrittenMemory;
@@ -50,17 +47,15 @@ internal sealed class FrameWriter : IDisposable
     /// <summary>The frames have been sent.</summary>
     public void Clear() => _frames.Clear();
 
-    public void Dispose() => _compressor?.Dispose();
-
     private bool TryCompress(ReadOnlySpan<byte> part)
     {
-        _compressor ??= new Compressor(Level);
+        // The space is one byte less than the input, so compression that saves nothing fails.
         int start = _frames.Length;
-        Span<byte> room = _frames.Reserve(LengthBytes + Compressor.GetCompressBound(part.Length));
+        Span<byte> room = _frames.Reserve(part.Length - 1);
         BinaryPrimitives.WriteInt32LittleEndian(room, part.Length);
-        int length = LengthBytes + _compressor.Wrap(part, room[LengthBytes..]);
-        bool gains = length < part.Length;
-        _frames.Truncate(start + (gains ? length : 0));
+        bool gains = ZstandardEncoder.TryCompress(
+            part, room[LengthBytes..], out int written, Level, ZstandardCompressionOptions.DefaultWindowLog2);
+        _frames.Truncate(start + (gains ? LengthBytes + written : 0));
         return gains;
     }
 }

@@ -183,8 +183,6 @@ internal sealed class MeshConnection : IDisposable
     {
         _shut.TrySetResult();
         _stream.Dispose();
-        _reader.Dispose();
-        _writer.Dispose();
         _end.Dispose();
     }
 
