@@ -95,7 +95,5 @@ internal sealed class ProcessMemory : IProcessMemory
         }
     });
 
-    /// <remarks>The collector's thread ends after 20 idle seconds. If the thread that restarts it wakes up first, as it does on busy cores,
-    /// .NET 10 makes the collection a blocking compaction (dotnet/runtime issue 13238).</remarks>
-    public void CollectInBackground() => BatchScheduling.Run(HeapRoom.OfProcess.CollectInBackground);
+    public void CollectInBackground() => HeapRoom.OfProcess.CollectInBackground();
 }
