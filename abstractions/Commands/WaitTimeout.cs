@@ -1,3 +1,5 @@
+using System.Globalization;
+
 namespace Marekvs.Abstractions.Commands;
 
 /// <summary>How long a command waits for keys, as BLPOP, BZPOPMIN and their like are told.</summary>
@@ -26,8 +28,11 @@ public static class WaitTimeout
             return !error.IsError;
         }
 
-        // In decimals, or 1.1 seconds would be 1101 milliseconds.
-        milliseconds = Math.Max(1, (long)decimal.Ceiling((decimal)seconds * (decimal)MillisecondsPerSecond));
+        // A cast to decimal would keep the binary rounding error, and 1.1 seconds would be 1101 milliseconds.
+        Span<byte> digits = stackalloc byte[32];
+        seconds.TryFormat(digits, out int length, "G15", CultureInfo.InvariantCulture);
+        decimal rounded = decimal.Parse(digits[..length], NumberStyles.Float, CultureInfo.InvariantCulture);
+        milliseconds = Math.Max(1, (long)decimal.Ceiling(rounded * (decimal)MillisecondsPerSecond));
         return true;
     }
 }
