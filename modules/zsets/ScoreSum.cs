@@ -19,9 +19,6 @@ internal static class ScoreSum
     /// <summary>A sum of two decimals within this is one.</summary>
     private const decimal DecimalMax = decimal.MaxValue / 4;
 
-    /// <summary>Powers of ten up to here are doubles, so that dividing by them rounds once.</summary>
-    private const int ScaleMax = 22;
-
     /// <summary>A base score with increments.</summary>
     internal static double Of(double score, CounterSum increments)
     {
@@ -33,7 +30,7 @@ internal static class ScoreSum
         if (TryGetDecimal(score, out decimal exact) && increments.TryGetDecimal(out decimal added) &&
             Math.Abs(added) <= DecimalMax)
         {
-            return Score.Normal(ToDouble(exact + added));
+            return Score.Normal((double)(exact + added));
         }
 
         double sum = score + increments.AsDouble;
@@ -84,18 +81,6 @@ internal static class ScoreSum
                 NumberStyles.Float,
                 CultureInfo.InvariantCulture,
                 out exact)
-            && ToDouble(exact) == value;
-    }
-
-    /// <summary>The double next to a decimal; the framework's conversion rounds twice where the digits are many.
-    /// </summary>
-    private static double ToDouble(decimal value)
-    {
-        Span<int> bits = stackalloc int[4];
-        decimal.GetBits(value, bits);
-        bool isShort = bits[2] == 0 && (uint)bits[1] < 1U << 21 && value.Scale <= ScaleMax;
-        return isShort
-            ? (double)value
-            : double.Parse(value.ToString(CultureInfo.InvariantCulture), CultureInfo.InvariantCulture);
+            && (double)exact == value;
     }
 }
