@@ -46,7 +46,13 @@ internal sealed class DistributedLocks(
     {
         _participants.Disconnect(node, _now);
         _others.FindAll(other => other.Request.Node == node).ForEach(Remove);
-        _own.ForEach(own => own.Drop(node));
+        foreach (OwnLock own in _own)
+        {
+            // Its answer would have named its permit holders.
+            bool isUnanswered = own.Awaited.ContainsKey(node);
+            own.Drop(node);
+            Involve(own, isUnanswered ? ReferralsFor(own.Request) : []);
+        }
     }
 
     /// <summary>Registers a peer as a writer of a key, so that later locks involve it.</summary>

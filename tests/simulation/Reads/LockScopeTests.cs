@@ -39,6 +39,29 @@ public sealed class LockScopeTests
     }
 
     [TestMethod]
+    [DataRow(0)]
+    [DataRow(1)]
+    public void Lock_WaitsForTheBlindWriteOfANonOwner_WhenAReplicaIsLostBeforeItAnswers(int lostOwner)
+    {
+        using var rig = new ShardedCluster();
+        (SimulatedNode locker, SimulatedNode writer) = (rig.Nodes[0], rig.Nodes[1]);
+        string[] keys = rig.Keys(2, "k", locker, writer);
+        SimulatedNode lost = rig.OwnersOf(keys[0])[lostOwner];
+        rig.Cluster.Network.Silence = 500;
+        rig.Cluster.Network.Holds = (from, to, message) => (from == writer.Number && message[0] == (byte)MessageKind.Batch) ||
+            (to == lost.Number && message[0] == (byte)MessageKind.Fence);
+        rig.Run(writer, $"SET {keys[0]} v");
+
+        SteppedClient client = new SteppedClient(locker).Send($"MSETNX {keys[0]} 1 {keys[1]} 1");
+        Assert.IsFalse(rig.Cluster.RunUntil(client.GoOn, 100));
+        rig.Cluster.Kill(lost);
+        rig.Cluster.RunUntil(client.GoOn, 2000);
+        rig.Cluster.Network.Release(rig.Cluster.Now);
+
+        Assert.AreEqual(0, rig.Finish(client).Number);
+    }
+
+    [TestMethod]
     [DataRow(nameof(ReadFault.None), 0, false)]
     [DataRow(nameof(ReadFault.None), 2, false)]
     [DataRow(nameof(ReadFault.PermitWhileLocked), 0, true)]
