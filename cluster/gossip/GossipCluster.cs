@@ -178,6 +178,8 @@ internal sealed class GossipCluster : ICluster, IMessageRelay, ICommandRouter, I
 
     public async ValueTask DisposeAsync()
     {
+        // Peers learn of the departure one by one, and each then closes its links. Meanwhile the others must get no answers from here.
+        await _replication.StopAsync();
         if (_replication.IsDispensable)
         {
             // Told twice, since datagrams may be lost; who misses both sees this node go down.

@@ -302,15 +302,29 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
         return true;
     }
 
-    public async ValueTask DisposeAsync()
+    /// <summary>Stops the protocols, and only then closes the links. A node that answered one peer after losing another
+    /// would confirm writes that it lacks, as it does in a network partition.</summary>
+    public async Task StopAsync()
     {
-        await _mesh.DisposeAsync();
-        await _end.CancelAsync();
+        if (_end.IsCancellationRequested)
+        {
+            return;
+        }
+
+        // The caller may have been resumed by the thread that is joined.
+        await _end.CancelAsync().ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        _arrival.Set();
         if (_thread.IsAlive)
         {
             _thread.Join();
         }
 
+        await _mesh.DisposeAsync();
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await StopAsync();
         _applyThreads.Dispose();
         _comparisons.Dispose();
         _context.Replica.Journal.Throttle(long.MaxValue);
