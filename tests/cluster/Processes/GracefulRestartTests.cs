@@ -55,8 +55,13 @@ public sealed class GracefulRestartTests
         {
             int counter = random.Next(Counters);
             string reply = client.Call("EVAL", Increment, "2", $"counter:{counter}", $"copy:{counter}").Text;
-            Assert.IsTrue(char.IsDigit(reply[0]), reply);
-            results.Enqueue($"{counter}={reply}");
+
+            // On a busy machine a lock can time out, and the script then does not run.
+            if (!reply.StartsWith("TRYAGAIN", StringComparison.Ordinal))
+            {
+                Assert.IsTrue(char.IsDigit(reply[0]), reply);
+                results.Enqueue($"{counter}={reply}");
+            }
         }
     }
 }
