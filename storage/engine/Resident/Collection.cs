@@ -515,17 +515,18 @@ internal sealed class Collection(KeyTypeCatalog types, ElementTree? tree = null)
 
     /// <summary>
     /// One step of a hand that goes round the elements and drops those that the store has and that nobody used since
-    /// it last came by. A resident collection becomes a paged one. Not while a batch with changes of this collection
-    /// is on its way to the store.
+    /// it last came by. A resident collection becomes a paged one.
     /// </summary>
     /// <param name="isClean">The key is unchanged: marks of change are left over from calls that were taken back.
     /// </param>
     /// <param name="isUrgent">Memory matters more than the scans under way, which then begin anew.</param>
     /// <param name="rules">How a collection that becomes a paged one is divided.</param>
+    /// <param name="isFlushing">A checkpoint has yet to commit changes of it. Only a paged collection is trimmed then, and only of
+    /// elements that are unchanged since they were loaded.</param>
     /// <returns>False when nothing that the step looked at can go soon.</returns>
-    public bool Trim(bool isClean, bool isUrgent, RunRules rules)
+    public bool Trim(bool isClean, bool isUrgent, RunRules rules, bool isFlushing = false)
     {
-        if (IsPurgePending || IsBundled)
+        if (IsPurgePending || IsBundled || (isFlushing && !IsPaged))
         {
             return false;
         }
@@ -540,12 +541,13 @@ internal sealed class Collection(KeyTypeCatalog types, ElementTree? tree = null)
         {
             bool isDirty = at.Has(ElementMarks.Dirty);
             bool isWritten = at.Has(ElementMarks.Written);
+            bool isSaved = isFlushing ? !isDirty && !isWritten : isClean || !isDirty;
             if (at.Has(ElementMarks.Used))
             {
                 at.Marks &= ~ElementMarks.Used;
-                leads |= isClean || !isDirty;
+                leads |= isSaved;
             }
-            else if ((isClean || !isDirty) && (isUrgent || !isScanned || !isWritten) && !at.IsHiding &&
+            else if (isSaved && (isUrgent || !isScanned || !isWritten) && !at.IsHiding &&
                 at.Suffix is var suffix && _pins?.Has(suffix) != true)
             {
                 hasDroppedWritten |= isWritten;

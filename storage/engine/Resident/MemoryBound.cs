@@ -233,7 +233,7 @@ internal sealed class MemoryBound(KeyspaceData data, long bytesMax)
     {
         entry.Elements?.ReadCost = 0;
         bool goesWhole = entry is { IsUsed: false, MayGo: true, Elements: { } unused } && data.IsMedium(unused);
-        if (entry.Elements is { IsBundled: false } elements && !goesWhole && !entry.IsFlushing && !entry.IsTouched &&
+        if (entry.Elements is { IsBundled: false } elements && !goesWhole && !entry.IsTouched &&
             (elements.IsPaged || data.NeedsPaging(elements.Tree.Count, elements.Tree.Bytes) || IsPinnedForLong(shard, entry, limit)))
         {
             Trim(shard, entry, elements, limit);
@@ -272,7 +272,8 @@ internal sealed class MemoryBound(KeyspaceData data, long bytesMax)
         bool leads = true;
         for (int i = 0; i < steps && leads && shard.ResidentBytes > limit; i++)
         {
-            leads = elements.Trim(entry is { IsDirty: false, Doubt: null }, shard.ResidentBytes > limit + (limit / 16), data.Runs);
+            leads = elements.Trim(
+                entry is { IsDirty: false, Doubt: null }, shard.ResidentBytes > limit + (limit / 16), data.Runs, entry.IsFlushing);
             shard.Account(entry);
         }
     }
