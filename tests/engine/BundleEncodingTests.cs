@@ -41,6 +41,71 @@ public sealed class BundleEncodingTests
     }
 
     [TestMethod]
+    public void RandomEdits_OfAView_ActAsInATree_AndSurviveEncoding()
+    {
+        int edited = 0;
+        for (int seed = 0; seed < 600; seed++)
+        {
+            var random = new Random(seed);
+            var style = new Style(random);
+            ElementTree tree = RandomTree(random, style);
+            for (int round = 0, encoded = 0; round < 6 && tree.CanEncode; round++, encoded = 0)
+            {
+                var view = new ElementTree(new BundleReader().Open(_types, BundleWriter.Encode(_types, tree)));
+                for (int step = random.Next(1 << random.Next(7)); step >= 0 && view.CanEncode; step--)
+                {
+                    style = random.Next(40) == 0 ? new Style(random) : style;
+                    Change(random, style, tree, view);
+                    byte[] sought = random.Next(2) == 0 || tree.Count == 0 ? [(byte)random.Next(139, 152)] : tree.Select(random.Next(tree.Count)).Suffix;
+                    Assert.AreEqual(tree.Rank(sought), view.Rank(sought), $"seed {seed}");
+                    Assert.AreEqual(Describe(tree.SeekBefore(sought)), Describe(view.SeekBefore(sought)), $"seed {seed}");
+                    if (view.CanEncode && random.Next(3) == 0 && encoded++ < 4)
+                    {
+                        edited += view.Edited is null ? 0 : 1;
+                        view = new ElementTree(new BundleReader().Open(_types, BundleWriter.Encode(_types, view)));
+                    }
+                }
+
+                Assert.AreEqual(Describe(tree), Describe(view), $"seed {seed}");
+                view.Expand();
+                Assert.AreEqual(Describe(tree), Describe(view), $"seed {seed}");
+            }
+        }
+
+        Assert.IsGreaterThan(3000, edited);
+    }
+
+    [TestMethod]
+    public void Edits_KeepTheirMarks_WhenTheViewIsExpanded()
+    {
+        ElementTree view = new(new BundleReader().Open(_types, BundleWriter.Encode(_types, Numbered(0, 100))));
+        view.Replace(view.Select(7), view.Select(7).Suffix, Value(new Dot(new Stamp(Now + 500), new Origin(7)), [1]), ElementMarks.Dirty);
+        byte[] suffix = view.Select(7).Suffix;
+
+        view.Expand();
+
+        CollectionAssert.AreEqual(suffix, view.TakeDirty().Select(static at => at.Suffix).Single());
+        Assert.IsTrue(view.Select(8).Has(ElementMarks.Stored));
+    }
+
+    [TestMethod]
+    public void SlidingWindow_EncodedAfterEachStep_StaysAsSmallAsAFreshBundle()
+    {
+        byte[] bundle = BundleWriter.Encode(_types, Numbered(0, 100)).ToArray();
+        for (int first = 1; first <= 1500; first++)
+        {
+            ElementTree view = new(new BundleReader().Open(_types, bundle));
+            ElementTree.Position added = Numbered(first + 99, 1).First();
+            view.Remove(view.First());
+            view.Add(added.SuffixBytes, added.State, ElementMarks.None);
+            bundle = BundleWriter.Encode(_types, view).ToArray();
+        }
+
+        Assert.AreEqual(Describe(Numbered(1500, 100)), Describe(ElementBundle.Expand(_types, bundle)));
+        Assert.AreEqual(BundleWriter.Encode(_types, Numbered(1500, 100)).Length, bundle.Length);
+    }
+
+    [TestMethod]
     public void DamagedBundle_IsRefusedAsSuch_OrStillDecodes()
     {
         var random = new Random(1);
@@ -79,25 +144,63 @@ public sealed class BundleEncodingTests
             Convert.ToHexString(BundleWriter.Encode(_types, tree)));
     }
 
-    private static ElementTree RandomTree(Random random)
+    private static ElementTree Numbered(int first, int count)
     {
         var tree = new ElementTree();
-        (int names, int payloads, int kinds, int origins) = (random.Next(7), random.Next(7), random.Next(3), 1 << random.Next(30));
-        (long spread, int forms) = (1L << random.Next(56), random.Next(1, 4));
-        for (int left = random.Next(1, 1 << random.Next(1, 8)); left > 0; left--)
+        foreach (int i in Enumerable.Range(first, count))
         {
-            var dot = new Dot(new Stamp(Now - (ulong)random.NextInt64(spread)), new Origin((uint)random.Next(origins) + 1));
-            var inserted = new Stamp(dot.Stamp.Value - (ulong)random.Next(1, 1 << 20));
-            RecordState state = random.Next(forms) switch
-            {
-                0 => Value(dot, RandomBytes(random, payloads, dot)),
-                1 => Value(dot, RandomBytes(random, payloads, dot)) with { Generation = inserted },
-                _ => RecordState.Counter(dot, inserted, random.NextInt64(long.MinValue, long.MaxValue) >> random.Next(64)),
-            };
-            Add(tree, (kinds == 2 ? random.Next(2) : kinds) == 0 ? Named : Hashed, RandomBytes(random, names, dot), state);
+            var dot = new Dot(new Stamp(Now + ((ulong)i << Stamp.LogicalBits)), new Origin(7));
+            Add(tree, Named, Encoding.ASCII.GetBytes($"id:{10_000 + i}"), Value(dot, Encoding.ASCII.GetBytes(new string('v', i % 7))));
         }
 
         return tree;
+    }
+
+    private static ElementTree RandomTree(Random random) => RandomTree(random, new Style(random));
+
+    private static ElementTree RandomTree(Random random, Style style)
+    {
+        var tree = new ElementTree();
+        for (int left = random.Next(1, 1 << random.Next(1, 8)); left > 0; left--)
+        {
+            (RecordKind kind, byte[] name, RecordState state) = style.Next(random);
+            Add(tree, kind, name, state);
+        }
+
+        return tree;
+    }
+
+    /// <summary>Adds, replaces or removes the same element in some trees.</summary>
+    private static void Change(Random random, Style style, params ElementTree[] trees)
+    {
+        (RecordKind kind, byte[] name, RecordState state) = style.Next(random);
+        ElementTree.Position old = trees[0].Select(random.Next(2 * trees[0].Count));
+        if (!old.IsValid || old.Tag == Hashed.Index!.Kind.Tag)
+        {
+            Array.ForEach(trees, tree => Add(tree, kind, name, state));
+            return;
+        }
+
+        kind = old.Tag == Named.Tag ? Named : Hashed;
+        (byte[] suffix, name, bool removes) = (old.Suffix, old.NameOf(kind).ToArray(), random.Next(2) == 0);
+        (byte[]? entryWas, byte[]? entry) = (EntryOf(kind, name, old.State), removes ? null : EntryOf(kind, name, state));
+        foreach (ElementTree tree in trees)
+        {
+            if (removes)
+            {
+                tree.Remove(tree.Find(suffix));
+            }
+            else
+            {
+                tree.Replace(tree.Find(suffix), suffix, state, ElementMarks.None);
+            }
+
+            if (!entry.AsSpan().SequenceEqual(entryWas))
+            {
+                tree.Remove(tree.Find(entryWas));
+                AddEntry(tree, entry);
+            }
+        }
     }
 
     private static byte[] RandomBytes(Random random, int style, Dot dot) => style switch
@@ -128,12 +231,28 @@ public sealed class BundleEncodingTests
         }
 
         tree.Add(suffix.Written, state, ElementMarks.None);
-        if (kind.Index is { } index)
+        AddEntry(tree, EntryOf(kind, name, state));
+    }
+
+    private static void AddEntry(ElementTree tree, byte[]? entry)
+    {
+        if (entry is not null)
         {
-            ElementSuffix.Write(suffix, index.Kind, []);
-            WriteEntry(name, state.ToValue(), suffix);
-            tree.Add(suffix.Written, RecordState.Derived, ElementMarks.None);
+            tree.Add(entry, RecordState.Derived, ElementMarks.None);
         }
+    }
+
+    private static byte[]? EntryOf(RecordKind kind, byte[] name, RecordState state)
+    {
+        if (kind.Index is not { } index)
+        {
+            return null;
+        }
+
+        var suffix = new RecordWriter();
+        ElementSuffix.Write(suffix, index.Kind, []);
+        WriteEntry(name, state.ToValue(), suffix);
+        return suffix.ToArray();
     }
 
     private static void WriteEntry(ReadOnlySpan<byte> element, in ElementValue value, RecordWriter entry)
@@ -155,5 +274,29 @@ public sealed class BundleEncodingTests
         at.State.Write(record);
         record.WriteBytes(at.ToValue().Payload);
         return $"{Convert.ToHexString(at.SuffixBytes)} {Convert.ToHexString(record.Written)} {at.Inserted.Value} {at.ToValue().Dot.Stamp.Value}";
+    }
+
+    /// <summary>What the elements of one collection have in common.</summary>
+    private sealed class Style(Random choice)
+    {
+        private readonly int _names = choice.Next(7);
+        private readonly int _payloads = choice.Next(7);
+        private readonly int _kinds = choice.Next(3);
+        private readonly int _origins = 1 << choice.Next(30);
+        private readonly long _spread = 1L << choice.Next(56);
+        private readonly int _forms = choice.Next(1, 4);
+
+        public (RecordKind Kind, byte[] Name, RecordState State) Next(Random random)
+        {
+            var dot = new Dot(new Stamp(Now - (ulong)random.NextInt64(_spread)), new Origin((uint)random.Next(_origins) + 1));
+            var inserted = new Stamp(dot.Stamp.Value - (ulong)random.Next(1, 1 << 20));
+            RecordState state = random.Next(_forms) switch
+            {
+                0 => Value(dot, RandomBytes(random, _payloads, dot)),
+                1 => Value(dot, RandomBytes(random, _payloads, dot)) with { Generation = inserted },
+                _ => RecordState.Counter(dot, inserted, random.NextInt64(long.MinValue, long.MaxValue) >> random.Next(64)),
+            };
+            return ((_kinds == 2 ? random.Next(2) : _kinds) == 0 ? Named : Hashed, RandomBytes(random, _names, dot), state);
+        }
     }
 }

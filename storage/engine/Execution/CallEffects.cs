@@ -847,7 +847,7 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
 
     private void ToggleElement(KeyEntry entry, ulong change)
     {
-        entry.Elements!.DigestSum ^= change;
+        entry.Elements!.ToggleDigest(change);
         Toggle(entry, change);
     }
 

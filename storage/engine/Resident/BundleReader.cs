@@ -11,6 +11,9 @@ namespace Marekvs.Storage.Engine.Resident;
 /// returns are valid until it opens the next bundle.</summary>
 internal sealed class BundleReader
 {
+    /// <summary>About what an element takes in a tree besides its name and payload.</summary>
+    public const int ExpandedRowBytes = 24;
+
     /// <summary>Room for the longest suffix or payload, and what decoding writes beyond it.</summary>
     private const int StringRoom = (PackedElements.BytesMax / 2) + 32;
 
@@ -20,13 +23,14 @@ internal sealed class BundleReader
     private KeyTypeCatalog _types = null!;
     private byte[] _bundle = [];
     private int _length;
-    private Section[] _sections = [];
+    private BundleSection[] _sections = [];
+    private int _sectionCount;
     private ulong _newest;
     private uint _origin;
 
     // The decoded suffixes and payloads, and where those of each row are; a start of 0 means not decoded yet.
     private byte[] _strings = new byte[2 * StringRoom];
-    private (int Start, int Length)[] _slices = [];
+    private Slice[] _slices = [];
     private int _stringsEnd;
 
     private byte[]? _borrowed;
@@ -40,6 +44,29 @@ internal sealed class BundleReader
 
     public ReadOnlySpan<byte> Bundle => _bundle.AsSpan(0, _length);
 
+    /// <summary>The bundle, followed by <see cref="BundleColumn.Padding"/> at least.</summary>
+    public byte[] Padded => _bundle;
+
+    public ReadOnlySpan<BundleSection> Sections => _sections.AsSpan(0, _sectionCount);
+
+    /// <summary>The timestamp and the origin that those of the rows are relative to.</summary>
+    public Dot Newest => new(NewestIn(_bundle), new Origin(_origin));
+
+    /// <summary>About how much memory the elements would take in a tree.</summary>
+    public int ExpandedBytes
+    {
+        get
+        {
+            int bytes = Count * ExpandedRowBytes;
+            foreach (BundleSection section in Sections)
+            {
+                bytes += section.Names.EstimateBytes(_bundle, section.Count) + section.Payloads.EstimateBytes(_bundle, section.Count);
+            }
+
+            return bytes;
+        }
+    }
+
     /// <summary>Copies a bundle and reads the headers of its sections.</summary>
     /// <exception cref="RecordFormatException">They do not add up.</exception>
     public BundleReader Open(KeyTypeCatalog types, ReadOnlySpan<byte> bundle)
@@ -51,8 +78,8 @@ internal sealed class BundleReader
         int at = HeaderBytes;
         for (int i = 0; at != bundle.Length || i == 0; i++)
         {
-            Grow(ref _sections, i + 1);
-            Section section = _sections[i] ??= new Section();
+            Grow(ref _sections, _sectionCount = i + 1);
+            BundleSection section = _sections[i] ??= new BundleSection();
             section.Read(_bundle, ref at, Count);
             Count = section.End > Count && section.End <= Limits.BundledRecordsMax && at <= bundle.Length ? section.End : throw Damaged();
             section.SharedDot = section.Has(Derived) ? default(Dot) : section.HasOneDot ? DecodeDot(section, row: 0) : null;
@@ -61,6 +88,18 @@ internal sealed class BundleReader
         Grow(ref _slices, 2 * Count);
         _slices.AsSpan(0, 2 * Count).Clear();
         return this;
+    }
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public BundleSection SectionOf(int row)
+    {
+        BundleSection section = _sections[0];
+        for (int i = 1; row >= section.End; i++)
+        {
+            section = _sections[i];
+        }
+
+        return section;
     }
 
     public byte TagAt(int row) => SectionOf(row).Tag;
@@ -99,7 +138,7 @@ internal sealed class BundleReader
 
     public ReadOnlySpan<byte> SuffixAt(int row)
     {
-        Section section = SectionOf(row);
+        BundleSection section = SectionOf(row);
         Span<byte> suffix = UnhashedSuffix(section, row);
         if (section.Has(Hashed))
         {
@@ -111,7 +150,7 @@ internal sealed class BundleReader
 
     public ReadOnlySpan<byte> NameAt(int row)
     {
-        Section section = SectionOf(row);
+        BundleSection section = SectionOf(row);
         return UnhashedSuffix(section, row)[section.NameAt..];
     }
 
@@ -119,7 +158,7 @@ internal sealed class BundleReader
 
     public ElementValue ValueAt(int row)
     {
-        Section section = SectionOf(row);
+        BundleSection section = SectionOf(row);
         if (FormOf(section, row - section.First) == Form.Counter)
         {
             return CounterAt(row);
@@ -131,14 +170,14 @@ internal sealed class BundleReader
     /// <summary>See <see cref="RecordState.Inserted"/>.</summary>
     public Stamp InsertedAt(int row)
     {
-        Section section = SectionOf(row);
+        BundleSection section = SectionOf(row);
         return section.Has(Derived) ? default : StampOf(section, section.Has(Ordered) ? Column.InsertedAge : Column.Age, row - section.First);
     }
 
     /// <summary>The record of a row with an empty payload.</summary>
     public RecordState HeadAt(int row)
     {
-        Section section = SectionOf(row);
+        BundleSection section = SectionOf(row);
         if (section.Has(Derived))
         {
             return RecordState.Derived;
@@ -160,7 +199,7 @@ internal sealed class BundleReader
         RecordState state = HeadAt(row);
         if (!state.IsCounter)
         {
-            Section section = SectionOf(row);
+            BundleSection section = SectionOf(row);
             state.Payload = _borrowed ??= new byte[StringRoom];
             state.Length = section.Payloads.Read(_bundle, row - section.First, _borrowed);
         }
@@ -178,29 +217,17 @@ internal sealed class BundleReader
     }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private Section SectionOf(int row)
-    {
-        Section section = _sections[0];
-        for (int i = 1; row >= section.End; i++)
-        {
-            section = _sections[i];
-        }
-
-        return section;
-    }
+    private ulong Number(BundleSection section, Column column, int row) => section.Numbers[(int)column].Read(_bundle, row);
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private ulong Number(Section section, Column column, int row) => section.Numbers[(int)column].Read(_bundle, row);
+    private Form FormOf(BundleSection section, int row) => (Form)Number(section, Column.Form, row);
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private Form FormOf(Section section, int row) => (Form)Number(section, Column.Form, row);
-
-    [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private Stamp StampOf(Section section, Column age, int row) =>
+    private Stamp StampOf(BundleSection section, Column age, int row) =>
         new(((_newest - Number(section, age, row)) << Stamp.LogicalBits) | Number(section, age + 1, row));
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private Span<byte> UnhashedSuffix(Section section, int row)
+    private Span<byte> UnhashedSuffix(BundleSection section, int row)
     {
         (int start, int length) = _slices[2 * row];
         if (start == 0)
@@ -213,7 +240,7 @@ internal sealed class BundleReader
     }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private Span<byte> PayloadOf(Section section, int row)
+    private Span<byte> PayloadOf(BundleSection section, int row)
     {
         (int start, int length) = _slices[(2 * row) + 1];
         if (start == 0 && section.HasPayloads)
@@ -229,9 +256,9 @@ internal sealed class BundleReader
     private ElementValue CounterAt(int row) => HeadAt(row).ToValue();
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private Dot DotOf(Section section, int row) => section.SharedDot ?? DecodeDot(section, row);
+    private Dot DotOf(BundleSection section, int row) => section.SharedDot ?? DecodeDot(section, row);
 
-    private Dot DecodeDot(Section section, int row) => new(
+    private Dot DecodeDot(BundleSection section, int row) => new(
         StampOf(section, Column.Age, row),
         new Origin(_origin ^ (uint)((Number(section, Column.OriginHigh, row) << 16) | Number(section, Column.OriginLow, row))));
 
@@ -245,11 +272,11 @@ internal sealed class BundleReader
     /// <returns>The start of the string that was decoded last.</returns>
     private int Keep(int slice, int length)
     {
-        _slices[slice] = (_stringsEnd, length);
+        _slices[slice] = new Slice(_stringsEnd, length);
         return (_stringsEnd += length) - length;
     }
 
-    private int DecodeSuffix(Section section, int row)
+    private int DecodeSuffix(BundleSection section, int row)
     {
         Span<byte> suffix = Room();
         suffix[0] = section.Tag;
@@ -268,7 +295,7 @@ internal sealed class BundleReader
         return section.NameAt + length;
     }
 
-    private int DeriveEntry(Section section, int row)
+    private int DeriveEntry(BundleSection section, int row)
     {
         int source = (ushort)Number(section, Column.Source, row);
         if (source >= Count || SectionOf(source).Has(Derived) || _types.KindOf(TagAt(source)) is not { Index: { } index })
@@ -283,45 +310,13 @@ internal sealed class BundleReader
         return _entry.Length;
     }
 
-    [InlineArray(Columns)]
-    private struct NumberColumns
+    /// <summary>The start and length of a decoded string, in four bytes, because each write to a bundle allocates two for every row.</summary>
+    private readonly struct Slice(int start, int length)
     {
-        private BundleColumn _first;
-    }
+        private const int LengthBits = 10;
 
-    private sealed class Section
-    {
-        public byte Tag;
-        public int First;
-        public int End;
-        public NumberColumns Numbers;
-        public BundleStrings Names;
-        public BundleStrings Payloads;
-        public Dot? SharedDot;
-        private int _parts;
+        private readonly int _bits = (start << LengthBits) | length;
 
-        public int NameAt => Has(Hashed) ? 1 + sizeof(uint) : 1;
-
-        public bool HasPayloads => Has(((1 << BundleStrings.PartBits) - 1) << PayloadsShift);
-
-        public bool HasOneDot => Numbers[(int)Column.Age].IsConstant && Numbers[(int)Column.Logical].IsConstant &&
-            Numbers[(int)Column.OriginHigh].IsConstant && Numbers[(int)Column.OriginLow].IsConstant;
-
-        public bool Has(int part) => (_parts & part) != 0;
-
-        public void Read(byte[] bundle, ref int at, int first)
-        {
-            Tag = bundle[at++];
-            int rows = (ushort)PackedElements.ReadVarint(bundle, ref at);
-            (First, End, _parts) = (first, first + rows, BinaryPrimitives.ReadUInt16LittleEndian(bundle.AsSpan(at)));
-            at += sizeof(ushort);
-            for (int column = 0; column < Columns; column++)
-            {
-                Numbers[column] = Has(1 << column) ? new BundleColumn(bundle, ref at, rows) : default;
-            }
-
-            Names = new BundleStrings(bundle, ref at, rows, _parts >> NamesShift);
-            Payloads = new BundleStrings(bundle, ref at, rows, _parts >> PayloadsShift);
-        }
+        public void Deconstruct(out int start, out int length) => (start, length) = (_bits >> LengthBits, _bits & ((1 << LengthBits) - 1));
     }
 }

@@ -66,15 +66,7 @@ internal readonly struct BundleStrings
     public static int Write(ReadOnlySpan<byte> strings, ReadOnlySpan<int> bounds, Span<ulong> numbers, RecordWriter writer)
     {
         (Coding coding, int stride, int prefix) = numbers.Length < CodedFrom ? default : Choose(strings, bounds, numbers);
-        bool hasHeader = (coding, stride, prefix) != default;
-        if (hasHeader)
-        {
-            writer.WriteByte((byte)coding);
-            writer.WriteLength(stride);
-            writer.WriteLength(prefix);
-            writer.WriteBytes(strings[..prefix]);
-        }
-
+        int parts = WriteHeader(coding, stride, strings[..prefix], writer);
         for (int row = 0; row < numbers.Length && coding != Coding.Decimal; row++)
         {
             numbers[row] = coding == Coding.Raw
@@ -82,14 +74,55 @@ internal readonly struct BundleStrings
                 : ReadBigEndian(strings[(bounds[row] + prefix)..bounds[row + 1]]);
         }
 
-        bool hasNumbers = BundleColumn.TryWrite(numbers, writer);
+        parts |= BundleColumn.TryWrite(numbers, writer) ? HasNumbers : 0;
         for (int row = 0; row < numbers.Length && coding == Coding.Raw; row++)
         {
             writer.WriteBytes(strings[(bounds[row] + prefix)..bounds[row + 1]]);
         }
 
-        return (hasHeader ? HasHeader : 0) | (hasNumbers ? HasNumbers : 0);
+        return parts;
     }
+
+    /// <summary>Writes this column with the edits of a section, in the same coding and with the same prefix.</summary>
+    /// <param name="section">The section.</param>
+    /// <param name="strings">The strings of its edits, concatenated.</param>
+    /// <param name="bounds">Where each begins, and where the last ends.</param>
+    /// <param name="numbers">Scratch space for one number each.</param>
+    /// <param name="writer">Receives the column.</param>
+    /// <returns>The parts that are present; null if a string does not fit, or the coding has yet to be chosen.</returns>
+    public int? TrySplice(in SplicedSection section, ReadOnlySpan<byte> strings, ReadOnlySpan<int> bounds, Span<ulong> numbers, RecordWriter writer)
+    {
+        ReadOnlySpan<byte> prefix = section.Bundle.AsSpan(_prefix, _prefixLength);
+        bool fits = section.Old.Count >= CodedFrom || section.Numbers.Length < CodedFrom;
+        for (int i = 0; i < numbers.Length && fits; i++)
+        {
+            ReadOnlySpan<byte> text = strings[bounds[i]..bounds[i + 1]];
+            fits = text.StartsWith(prefix) && TryCode(text[prefix.Length..], out numbers[i]);
+        }
+
+        if (!fits)
+        {
+            return null;
+        }
+
+        int stride = _stride;
+        Span<ulong> column = _coding == Coding.Raw ? SpliceEnds(section, numbers, ref stride) : section.Merge(_numbers, numbers);
+        int parts = WriteHeader(_coding, stride, prefix, writer) | (BundleColumn.TryWrite(column, writer) ? HasNumbers : 0);
+        for (int i = 0, edit = 0; i < section.Pieces.Length && _coding == Coding.Raw; i++)
+        {
+            BundlePiece piece = section.Pieces[i];
+            int row = piece.Start - section.Old.First;
+            writer.WriteBytes(piece.IsEdit
+                ? strings[(bounds[edit] + prefix.Length)..bounds[++edit]]
+                : section.Bundle.AsSpan(_raw)[StartOf(section.Bundle, row)..EndOf(section.Bundle, row + piece.Count - 1)]);
+        }
+
+        return parts;
+    }
+
+    /// <summary>About the length of all strings.</summary>
+    public int EstimateBytes(byte[] bundle, int rows) =>
+        (rows * _prefixLength) + (_coding == Coding.Raw ? EndOf(bundle, rows - 1) : rows * (_coding == Coding.Binary ? _stride : sizeof(ulong)));
 
     /// <summary>Decodes one string into a buffer that has some bytes to spare.</summary>
     /// <returns>Its length.</returns>
@@ -111,13 +144,28 @@ internal readonly struct BundleStrings
                 BinaryPrimitives.WriteUInt64BigEndian(to, _numbers.Read(bundle, row) << (8 * (sizeof(ulong) - length)));
                 break;
             default:
-                int start = row == 0 ? 0 : EndOf(bundle, row - 1);
+                int start = StartOf(bundle, row);
                 length = EndOf(bundle, row) - start;
                 bundle.AsSpan(_raw + start, length).CopyTo(to);
                 break;
         }
 
         return _prefixLength + length;
+    }
+
+    /// <returns>The part, if it is present.</returns>
+    private static int WriteHeader(Coding coding, int stride, ReadOnlySpan<byte> prefix, RecordWriter writer)
+    {
+        if ((coding, stride, prefix.Length) == default)
+        {
+            return 0;
+        }
+
+        writer.WriteByte((byte)coding);
+        writer.WriteLength(stride);
+        writer.WriteLength(prefix.Length);
+        writer.WriteBytes(prefix);
+        return HasHeader;
     }
 
     private static (Coding Coding, int Stride, int Prefix) Choose(ReadOnlySpan<byte> strings, ReadOnlySpan<int> bounds, Span<ulong> numbers)
@@ -160,6 +208,51 @@ internal readonly struct BundleStrings
 
         return number;
     }
+
+    /// <summary>The number of what follows the prefix; in the raw coding, its length.</summary>
+    private bool TryCode(ReadOnlySpan<byte> rest, out ulong number)
+    {
+        if (_coding == Coding.Decimal)
+        {
+            return TryParse(rest, out number);
+        }
+
+        number = _coding == Coding.Raw ? (ulong)rest.Length : ReadBigEndian(rest);
+        return _coding == Coding.Raw || rest.Length == _stride;
+    }
+
+    /// <summary>The numbers of a raw column with its edits. The stride drops to the shortest of those.</summary>
+    private Span<ulong> SpliceEnds(in SplicedSection section, Span<ulong> lengths, scoped ref int stride)
+    {
+        if (_numbers.IsConstant && EndOf(section.Bundle, row: 0) == _stride && !lengths.ContainsAnyExcept((ulong)_stride))
+        {
+            return [];
+        }
+
+        foreach (ulong length in lengths)
+        {
+            stride = Math.Min(stride, (int)length);
+        }
+
+        // Each number is the sum of what the strings up to its own have beyond the stride.
+        Span<ulong> numbers = section.Gather(_numbers, lengths);
+        (int row, ulong sum, ulong gain) = (0, 0, (ulong)(_stride - stride));
+        foreach (BundlePiece piece in section.Pieces)
+        {
+            int first = piece.Start - section.Old.First;
+            ulong offset = piece.IsEdit ? sum - (ulong)_stride : sum - (first == 0 ? 0 : _numbers.Read(section.Bundle, first - 1));
+            foreach (ref ulong number in numbers.Slice(row, piece.Count))
+            {
+                sum = number += offset += gain;
+            }
+
+            row += piece.Count;
+        }
+
+        return numbers;
+    }
+
+    private int StartOf(byte[] bundle, int row) => row == 0 ? 0 : EndOf(bundle, row - 1);
 
     private int EndOf(byte[] bundle, int row) => ((row + 1) * _stride) + (int)_numbers.Read(bundle, row);
 }

@@ -7,9 +7,10 @@ using static Marekvs.Storage.Engine.Resident.ElementBundle;
 namespace Marekvs.Storage.Engine.Resident;
 
 /// <summary>Encodes an <see cref="ElementBundle"/>.</summary>
-internal sealed class BundleWriter
+internal sealed partial class BundleWriter
 {
     private const int RowsMax = Limits.BundledRecordsMax;
+    private const ulong NoSource = ulong.MaxValue;
 
     [ThreadStatic]
     private static BundleWriter? _ofThread;
@@ -25,15 +26,24 @@ internal sealed class BundleWriter
     private Dot _newest;
 
     /// <summary>Encodes elements for which <see cref="ElementTree.CanEncode"/> holds, however many bytes that takes.</summary>
-    /// <returns>The bundle, valid until the thread encodes another.</returns>
+    /// <returns>The bundle, valid until the thread encodes or opens another.</returns>
     public static ReadOnlySpan<byte> Encode(KeyTypeCatalog types, ElementTree elements)
     {
         Invariant.That(elements.CanEncode, "a bundle holds few and simple elements");
+        if (elements.ViewedBundle is { IsEmpty: false } unchanged)
+        {
+            return unchanged;
+        }
+
         BundleWriter writer = _ofThread ??= new BundleWriter();
-        Span<Row> rows = writer._rows.AsSpan(0, elements.Count);
-        writer.Collect(elements, rows);
-        writer.Write(types, rows);
-        rows.Clear();
+        if (elements.Edited is not { } edited || !writer.TrySplice(types, edited))
+        {
+            Span<Row> rows = writer._rows.AsSpan(0, elements.Count);
+            writer.Collect(elements.IsView ? Expand(elements) : elements, rows);
+            writer.Write(types, rows);
+            rows.Clear();
+        }
+
         elements.NoteBundleBytes(writer._bundle.Length);
         return writer._bundle.Written;
     }
@@ -55,30 +65,50 @@ internal sealed class BundleWriter
         };
     }
 
+    /// <returns>The latest timestamp of the element, with its origin.</returns>
+    private static Dot Collect(byte[] block, int place, ref Row row)
+    {
+        (row.Block, row.Place) = (block, place);
+        RecordState head = PackedElements.HeadAt(block, place, out ReadOnlySpan<byte> payload);
+        (row.Dot, row.Inserted, row.Total, row.IsCounter) = (head.Dot, head.Inserted, head.Total, head.IsCounter);
+        (row.Tag, row.PayloadLength) = (row.Suffix[0], payload.Length);
+        return new Dot(Stamp.Max(head.Stamp, row.Inserted), head.Origin);
+    }
+
     private void Collect(ElementTree elements, Span<Row> rows)
     {
         _newest = default;
         ElementTree.Position at = elements.First();
         foreach (ref Row row in rows)
         {
-            (row.Block, row.Place) = (at.Block, at.Place);
-            RecordState head = PackedElements.HeadAt(row.Block, row.Place, out ReadOnlySpan<byte> payload);
-            (row.Dot, row.Inserted, row.Total, row.IsCounter) = (head.Dot, head.Inserted, head.Total, head.IsCounter);
-            (row.Tag, row.PayloadLength) = (row.Suffix[0], payload.Length);
-            if (Stamp.Max(head.Stamp, row.Inserted) is var latest && latest > _newest.Stamp)
+            if (Collect(at.Block, at.Place, ref row) is var latest && latest.Stamp > _newest.Stamp)
             {
-                _newest = new Dot(latest, head.Origin);
+                _newest = latest;
             }
 
             at = at.Next();
         }
     }
 
-    private void Write(KeyTypeCatalog types, ReadOnlySpan<Row> rows)
+    private void WriteHeader()
     {
         _bundle.Clear();
         _bundle.WriteUInt64(_newest.Stamp.Value);
         _bundle.WriteUInt32(_newest.Origin.Value);
+    }
+
+    /// <returns>Where its parts are to be written.</returns>
+    private int BeginSection(byte tag, int rows)
+    {
+        _bundle.WriteByte(tag);
+        _bundle.WriteLength(rows);
+        _bundle.WriteUInt16(0);
+        return _bundle.Length - sizeof(ushort);
+    }
+
+    private void Write(KeyTypeCatalog types, ReadOnlySpan<Row> rows)
+    {
+        WriteHeader();
         for (int first = 0, end = 0; first < rows.Length; first = end)
         {
             byte tag = rows[first].Tag;
@@ -87,18 +117,16 @@ internal sealed class BundleWriter
                 end++;
             }
 
-            _bundle.WriteByte(tag);
-            _bundle.WriteLength(end - first);
-            int partsAt = _bundle.Length;
-            _bundle.WriteUInt16(0);
+            int partsAt = BeginSection(tag, end - first);
             ReadOnlySpan<Row> section = rows[first..end];
             int parts = (types.IsDerived(tag) ? TryWriteIndex(types, rows, section) : null) ?? WriteElements(types.KindOf(tag), section);
             BinaryPrimitives.WriteUInt16LittleEndian(_bundle.At(partsAt, sizeof(ushort)), (ushort)parts);
         }
     }
 
-    /// <returns>The parts of the section.</returns>
-    private int WriteElements(RecordKind? kind, ReadOnlySpan<Row> rows)
+    /// <summary>Splits rows into their numbers, names and payloads.</summary>
+    /// <returns>The flags that their section needs.</returns>
+    private int Describe(RecordKind? kind, ReadOnlySpan<Row> rows)
     {
         (int count, int parts) = (rows.Length, kind?.Order == ElementOrder.ByHash ? Hashed : 0);
         Span<ulong> numbers = _numbers;
@@ -131,6 +159,14 @@ internal sealed class BundleWriter
             own[count * (int)Column.Total] = (ulong)((row.Total << 1) ^ (row.Total >> 63));
         }
 
+        return parts;
+    }
+
+    /// <returns>The parts of the section.</returns>
+    private int WriteElements(RecordKind? kind, ReadOnlySpan<Row> rows)
+    {
+        (int count, int parts) = (rows.Length, Describe(kind, rows));
+        Span<ulong> numbers = _numbers;
         for (int column = 0; column < (int)Column.Source; column++)
         {
             bool isUsed = (parts & Ordered) != 0 || (Column)column is not (Column.InsertedAge or Column.InsertedLogical);
@@ -145,24 +181,34 @@ internal sealed class BundleWriter
     private int? TryWriteIndex(KeyTypeCatalog types, ReadOnlySpan<Row> all, ReadOnlySpan<Row> entries)
     {
         Span<ulong> sources = _numbers.AsSpan(0, entries.Length);
-        sources.Fill(ulong.MaxValue);
+        sources.Fill(NoSource);
         for (int i = 0; i < all.Length; i++)
         {
-            ref readonly Row row = ref all[i];
-            if (types.KindOf(row.Tag) is { Index: { } index } kind && index.Kind.Tag == entries[0].Tag)
+            if (TryDerive(types, all[i], entries[0].Tag) && entries.BinarySearch(new Sought(_entry)) is >= 0 and int found)
             {
-                _entry.Clear();
-                _entry.WriteByte(index.Kind.Tag);
-                index.WriteEntry(ElementSuffix.NameIn(kind, row.Suffix), PackedElements.ValueAt(row.Block, row.Place), _entry);
-                if (entries.BinarySearch(new Sought(_entry)) is >= 0 and int found)
-                {
-                    sources[found] = (ulong)i;
-                }
+                sources[found] = (ulong)i;
             }
         }
 
-        return sources.Contains(ulong.MaxValue) ? null : Derived | (BundleColumn.TryWrite(sources, _bundle) ? 1 << (int)Column.Source : 0);
+        return TryWriteSources(sources);
     }
+
+    /// <summary>Writes the suffix of an element's entry in an index, if it has one there.</summary>
+    private bool TryDerive(KeyTypeCatalog types, in Row row, byte indexTag)
+    {
+        if (types.KindOf(row.Tag) is not { Index: { } index } kind || index.Kind.Tag != indexTag)
+        {
+            return false;
+        }
+
+        _entry.Clear();
+        _entry.WriteByte(indexTag);
+        index.WriteEntry(ElementSuffix.NameIn(kind, row.Suffix), PackedElements.ValueAt(row.Block, row.Place), _entry);
+        return true;
+    }
+
+    private int? TryWriteSources(Span<ulong> sources) =>
+        sources.Contains(NoSource) ? null : Derived | (BundleColumn.TryWrite(sources, _bundle) ? 1 << (int)Column.Source : 0);
 
     private readonly struct Sought(RecordWriter suffix) : IComparable<Row>
     {

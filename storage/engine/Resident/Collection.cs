@@ -51,6 +51,10 @@ internal sealed class Collection(KeyTypeCatalog types, ElementTree? tree = null)
     private byte[] _hand = [];
     private StoredKeyFilter? _stored;
 
+    // The digest lacks the elements of this bundle until somebody asks for it.
+    private UnsummedBundle? _unsummed;
+    private ulong _digestSum;
+
     // Null while they have not been looked up in the elements that came from a bundle.
     private CounterOrigins? _counterOrigins = default(CounterOrigins);
 
@@ -132,7 +136,16 @@ internal sealed class Collection(KeyTypeCatalog types, ElementTree? tree = null)
 
     /// <summary>XOR of the digest contributions of all records, so that emptying takes one step however large.
     /// </summary>
-    public ulong DigestSum { get; set; }
+    public ulong DigestSum
+    {
+        get
+        {
+            CompleteDigest();
+            return _digestSum;
+        }
+
+        set => (_digestSum, _unsummed) = (value, null);
+    }
 
     /// <summary>The <see cref="KeyEntry.DigestSeed"/> of its first name, if its head has moved; otherwise 0.</summary>
     public long DigestSeed { get; set; }
@@ -249,6 +262,19 @@ internal sealed class Collection(KeyTypeCatalog types, ElementTree? tree = null)
     };
 
     public long CountOf(byte tag) => _visible.Of(tag);
+
+    /// <summary>Sets <see cref="DigestSum"/> to that of a register and a bundle, without decoding the bundle yet.</summary>
+    public void DeferDigest(ulong ofRegister, BundleReader bundle, long seed) => (_digestSum, _unsummed) = (ofRegister, new UnsummedBundle(bundle, seed));
+
+    /// <summary>Changes <see cref="DigestSum"/> without reading it.</summary>
+    public void ToggleDigest(ulong change) => _digestSum ^= change;
+
+    /// <summary>Ends its dependence on the bundle that it was read from.</summary>
+    public void Expand()
+    {
+        Tree.Expand();
+        CompleteDigest();
+    }
 
     /// <summary>Whether memory can tell what an element is, be it that it is absent.</summary>
     public bool Knows(ReadOnlySpan<byte> suffix) =>
@@ -642,6 +668,7 @@ internal sealed class Collection(KeyTypeCatalog types, ElementTree? tree = null)
     /// <summary>The store may have none of the elements as they are.</summary>
     public void MarkAllChanged()
     {
+        Expand();
         for (ElementTree.Position at = Tree.First(); at.IsValid; at = at.Next())
         {
             at.Marks |= ElementMarks.Written;
@@ -724,6 +751,14 @@ internal sealed class Collection(KeyTypeCatalog types, ElementTree? tree = null)
         {
             // What comes next may be small again.
             Tree = new ElementTree();
+        }
+    }
+
+    private void CompleteDigest()
+    {
+        if (_unsummed is { } unsummed)
+        {
+            DigestSum = _digestSum ^ new RecordDigests(types).SumOf(unsummed.Bundle, unsummed.Seed);
         }
     }
 
@@ -863,6 +898,8 @@ internal sealed class Collection(KeyTypeCatalog types, ElementTree? tree = null)
 
     private static ulong HashOf(ReadOnlySpan<byte> suffix) =>
         System.IO.Hashing.XxHash3.HashToUInt64(suffix) >> 1;
+
+    private sealed record UnsummedBundle(BundleReader Bundle, long Seed);
 }
 
 /// <summary>What a collection held before it was emptied, kept until the call commits.</summary>

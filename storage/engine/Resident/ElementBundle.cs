@@ -34,6 +34,10 @@ internal static class ElementBundle
 
     public const int DotBytes = sizeof(ulong) + sizeof(uint);
 
+    /// <summary>From so many rows in its first section on, or so many bytes, a bundle is changed as an <see cref="EditedBundle"/>.</summary>
+    private const int EditedFrom = 8;
+    private const int EditedBytesFrom = 256;
+
     /// <summary>The numbers of an element. Timestamps and origins are split, because their halves vary independently.</summary>
     public enum Column
     {
@@ -63,7 +67,7 @@ internal static class ElementBundle
         InvertedDotInName,
     }
 
-    /// <summary>The newest timestamp of all dots and insertions.</summary>
+    /// <summary>No dot or insertion is newer than this.</summary>
     public static Stamp NewestIn(ReadOnlySpan<byte> bundle) => new(BinaryPrimitives.ReadUInt64LittleEndian(bundle));
 
     /// <summary>Validates a bundle and decodes it into elements that can be changed, all marked as stored.</summary>
@@ -72,7 +76,7 @@ internal static class ElementBundle
     {
         try
         {
-            ElementTree elements = Expand(BundleReader.OfThread.Open(types, bundle));
+            ElementTree elements = Expand(BundleReader.OfThread.Open(types, bundle), edited: null);
             elements.NoteBundleBytes(bundle.Length);
             return elements;
         }
@@ -83,7 +87,21 @@ internal static class ElementBundle
         }
     }
 
-    /// <summary>A read-only view, valid until the thread opens another bundle. Only the headers of the sections are validated.</summary>
+    /// <summary>Elements that can be changed: a view with its own copy of the bundle, unless they are so few that expanding is cheaper.</summary>
+    /// <exception cref="RecordFormatException">The bundle is damaged.</exception>
+    public static ElementTree Open(KeyTypeCatalog types, ReadOnlySpan<byte> bundle)
+    {
+        int at = HeaderBytes + 1;
+        return PackedElements.ReadVarint(bundle, ref at) >= EditedFrom || bundle.Length >= EditedBytesFrom
+            ? new ElementTree(new BundleReader().Open(types, bundle))
+            : Expand(types, bundle);
+    }
+
+    /// <summary>The elements of a view as a tree or a packed block, with their marks.</summary>
+    /// <exception cref="RecordFormatException">The bundle is damaged.</exception>
+    public static ElementTree Expand(ElementTree view) => Expand(view.View!, view.Edited);
+
+    /// <summary>A view, valid until the thread opens another bundle. Only the headers of the sections are validated.</summary>
     /// <exception cref="RecordFormatException">They are damaged.</exception>
     public static ElementTree View(KeyTypeCatalog types, ReadOnlySpan<byte> bundle)
     {
@@ -113,23 +131,25 @@ internal static class ElementBundle
 
     public static RecordFormatException Damaged() => new("the elements of a small collection are damaged");
 
-    private static ElementTree Expand(BundleReader bundle)
+    private static ElementTree Expand(BundleReader bundle, EditedBundle? edited)
     {
+        int count = edited?.Count ?? bundle.Count;
         Span<byte> packed = stackalloc byte[PackedElements.BytesMax];
         PackedElements.Empty.CopyTo(packed);
         int end = PackedElements.First;
         ElementTree? tree = null;
-        if (bundle.Count > ElementNode.Fanout)
+        if (count > ElementNode.Fanout)
         {
             (tree = new ElementTree()).Unpack();
         }
 
         ReadOnlySpan<byte> previous = [];
         ElementTree.Position last = default;
-        for (int row = 0; row < bundle.Count; row++)
+        for (int row = 0; row < count; row++)
         {
-            ReadOnlySpan<byte> suffix = bundle.SuffixAt(row);
-            RecordState state = bundle.BorrowStateAt(row);
+            ElementTree.Position at = edited?[row] ?? new ElementTree.Position(bundle, row);
+            ReadOnlySpan<byte> suffix = at.SuffixBytes;
+            (RecordState state, ElementMarks marks) = at.IsInBundle ? (bundle.BorrowStateAt(at.Index), ElementMarks.Stored) : (at.State, at.Marks);
             if (!PackedElements.CanHold(suffix, state) || suffix.SequenceCompareTo(previous) <= 0)
             {
                 throw Damaged();
@@ -138,17 +158,17 @@ internal static class ElementBundle
             previous = suffix;
             if (tree is null && PackedElements.SizeOf(packed, suffix, state) is int size && end + size <= packed.Length)
             {
-                PackedElements.Put(packed, end, suffix, state, ElementMarks.Stored);
+                PackedElements.Put(packed, end, suffix, state, marks);
                 end += size;
             }
             else
             {
                 tree ??= new ElementTree(packed[..end].ToArray(), row);
                 ElementTree.Position place = last.Leaf is { } leaf ? new(leaf, ~(last.Index + 1)) : tree.Find(suffix);
-                last = tree.Add(place, suffix, state, ElementMarks.Stored);
+                last = tree.Add(place, suffix, state, marks);
             }
         }
 
-        return tree ?? new ElementTree(packed[..end].ToArray(), bundle.Count);
+        return tree ?? new ElementTree(packed[..end].ToArray(), count);
     }
 }

@@ -8,7 +8,7 @@ internal sealed partial class ElementTree
     /// <summary>A place in the tree; valid until the tree changes. The default is "no element".</summary>
     internal readonly struct Position
     {
-        // A leaf, the packed block, or a bundle.
+        // A leaf, the packed block, a bundle, or one with edits.
         private readonly object? _holder;
         private readonly int _at;
 
@@ -18,10 +18,15 @@ internal sealed partial class ElementTree
 
         public Position(BundleReader bundle, int row) => (_holder, _at) = (bundle, row);
 
+        public Position(EditedBundle edited, int row) => (_holder, _at) = (edited, row);
+
         public bool IsValid => _holder is not null && _at >= 0;
 
         /// <summary>Whether the element is in a block; then it is visible and has no deadline.</summary>
         public bool IsPacked => _holder is not ElementLeaf leaf || leaf.IsPacked(_at);
+
+        /// <summary>Whether <see cref="Index"/> is a row of a bundle.</summary>
+        public bool IsInBundle => _holder is BundleReader;
 
         /// <summary>Its leaf; null when the elements are one block.</summary>
         public ElementLeaf? Leaf => _holder as ElementLeaf;
@@ -37,9 +42,10 @@ internal sealed partial class ElementTree
         public ReadOnlySpan<byte> SuffixBytes =>
             _holder is ElementLeaf leaf ? leaf.SuffixAt(_at)
             : _holder is BundleReader bundle ? bundle.SuffixAt(_at)
+            : _holder is EditedBundle edited ? edited[_at].SuffixBytes
             : PackedElements.SuffixAt(Packed, _at);
 
-        public byte Tag => _holder is BundleReader bundle ? bundle.TagAt(_at) : SuffixBytes[0];
+        public byte Tag => _holder is BundleReader bundle ? bundle.TagAt(_at) : _holder is EditedBundle edited ? edited[_at].Tag : SuffixBytes[0];
 
         /// <summary>The record of an element that is not packed, without the collection's <see cref="Restamp"/>.</summary>
         public RecordState Unpacked => Leaf!.UnpackedAt(_at);
@@ -55,11 +61,13 @@ internal sealed partial class ElementTree
         /// <summary>See <see cref="RecordState.IsHiding"/>.</summary>
         public bool IsHiding => !IsPacked && Unpacked.IsHiding;
 
-        /// <summary>What else is known of the element. Setting it tells nobody that the element has changed.</summary>
+        /// <summary>What else is known of the element. Setting it tells nobody that the element has changed, and is not possible for an
+        /// unchanged row of a bundle.</summary>
         public ElementMarks Marks
         {
             get => _holder is ElementLeaf leaf ? leaf.MarksAt(_at)
                 : _holder is BundleReader ? ElementMarks.Stored | ElementMarks.Used
+                : _holder is EditedBundle edited ? edited[_at].Marks
                 : PackedElements.MarksAt(Packed, _at);
             set
             {
@@ -69,30 +77,33 @@ internal sealed partial class ElementTree
                 }
                 else
                 {
-                    PackedElements.SetMarks(Packed, _at, value);
+                    PackedElements.SetMarks(Block, Place, value);
                 }
             }
         }
 
         /// <summary>The block that a packed element lies in.</summary>
-        public byte[] Block => _holder is ElementLeaf leaf ? leaf.Block : Packed;
+        public byte[] Block => _holder is ElementLeaf leaf ? leaf.Block : _holder is EditedBundle edited ? edited.Edits : Packed;
 
         /// <summary>Where it begins there.</summary>
-        public int Place => _holder is ElementLeaf leaf ? leaf.PlaceOf(_at) : _at;
+        public int Place => _holder is ElementLeaf leaf ? leaf.PlaceOf(_at) : _holder is EditedBundle edited ? edited.PlaceOf(_at) : _at;
 
         private byte[] Packed => (byte[])_holder!;
 
         /// <summary>The element's name, for which a bundle need not compute the hash.</summary>
         public ReadOnlySpan<byte> NameOf(RecordKind? kind) =>
-            _holder is BundleReader bundle ? bundle.NameAt(_at) : ElementSuffix.NameIn(kind, SuffixBytes);
+            _holder is BundleReader bundle ? bundle.NameAt(_at)
+            : _holder is EditedBundle edited ? edited[_at].NameOf(kind)
+            : ElementSuffix.NameIn(kind, SuffixBytes);
 
         public bool Has(ElementMarks mark) => (Marks & mark) != 0;
 
         /// <summary>What a reader is shown.</summary>
         public ElementValue ToValue()
         {
-            ElementValue value =
-                _holder is BundleReader bundle ? bundle.ValueAt(_at) : IsPacked ? PackedElements.ValueAt(Block, Place) : Unpacked.ToValue();
+            ElementValue value = _holder is BundleReader bundle ? bundle.ValueAt(_at)
+                : _holder is EditedBundle edited ? edited[_at].ToValue()
+                : IsPacked ? PackedElements.ValueAt(Block, Place) : Unpacked.ToValue();
             return Leaf?.Restamp is { } restamp && restamp.Replaces(value.Dot)
                 ? new ElementValue(value.Payload, value.HasCounter, value.CounterWorth, value.Deadline, restamp.Dot)
                 : value;
@@ -103,7 +114,7 @@ internal sealed partial class ElementTree
         {
             if (_holder is not BundleReader bundle)
             {
-                return Restamped(PackedElements.HeadAt(Block, Place, out payload));
+                return _holder is EditedBundle edited ? edited[_at].ReadHead(out payload) : Restamped(PackedElements.HeadAt(Block, Place, out payload));
             }
 
             payload = bundle.PayloadAt(_at);
@@ -113,6 +124,7 @@ internal sealed partial class ElementTree
         /// <summary>See <see cref="RecordState.Inserted"/>.</summary>
         public Stamp Inserted =>
             _holder is BundleReader bundle ? bundle.InsertedAt(_at)
+            : _holder is EditedBundle edited ? edited[_at].Inserted
             : Leaf?.Restamp is not null ? (IsPacked ? ReadHead(out _) : State).Inserted
             : IsPacked ? PackedElements.InsertedAt(Block, Place) : Unpacked.Inserted;
 
@@ -123,7 +135,7 @@ internal sealed partial class ElementTree
         /// be told of it.</summary>
         public bool TryOverwrite(in RecordState head, ReadOnlySpan<byte> payload)
         {
-            bool isOverwritten = PackedElements.TryOverwrite(Leaf?.Open() ?? Packed, Place, head, payload);
+            bool isOverwritten = _holder is ElementLeaf or byte[] && PackedElements.TryOverwrite(Leaf?.Open() ?? Packed, Place, head, payload);
             if (isOverwritten)
             {
                 Marks |= ElementMarks.Written | ElementMarks.Used;
@@ -152,6 +164,11 @@ internal sealed partial class ElementTree
                 return _at + 1 < bundle.Count ? new Position(bundle, _at + 1) : default;
             }
 
+            if (_holder is EditedBundle edited)
+            {
+                return _at + 1 < edited.Count ? new Position(edited, _at + 1) : default;
+            }
+
             int next = PackedElements.Next(Packed, _at);
             return next < Packed.Length ? new Position(Packed, next) : default;
         }
@@ -161,6 +178,11 @@ internal sealed partial class ElementTree
             if (_holder is BundleReader bundle)
             {
                 return _at > 0 ? new Position(bundle, _at - 1) : default;
+            }
+
+            if (_holder is EditedBundle edited)
+            {
+                return _at > 0 ? new Position(edited, _at - 1) : default;
             }
 
             if (_holder is not ElementLeaf leaf)

@@ -9,8 +9,8 @@ namespace Marekvs.Storage.Engine.Resident;
 /// little is left are joined with their neighbours, so that a tree most of which was taken out gives its memory back.
 /// <para>
 /// A few simple elements are no tree but one packed block. It becomes a tree when it has grown too large, or when a
-/// record comes in that a block cannot hold, and a block again once that is long over. A command that only reads an off-heap key
-/// gets a read-only view of its <see cref="ElementBundle"/> instead.
+/// record comes in that a block cannot hold, and a block again once that is long over. A command on an off-heap key gets a view
+/// of its <see cref="ElementBundle"/> instead. That takes a few changes as an <see cref="EditedBundle"/>, and is expanded by more.
 /// </para>
 /// </summary>
 internal sealed partial class ElementTree
@@ -34,7 +34,7 @@ internal sealed partial class ElementTree
     /// <summary>The bundle of fewer elements is about as long as their packed block.</summary>
     public const int MeasuredFrom = 16;
 
-    private readonly BundleReader? _view;
+    private BundleReader? _view;
     private byte[] _packed = PackedElements.Empty;
     private ElementNode? _root;
     private LeafRow _leaves = null!;
@@ -51,7 +51,7 @@ internal sealed partial class ElementTree
     /// <param name="count">How many elements are in it.</param>
     public ElementTree(byte[] packed, int count) => (_packed, Count) = (packed, count);
 
-    /// <summary>Makes a read-only view of a bundle.</summary>
+    /// <summary>Makes a view of a bundle.</summary>
     public ElementTree(BundleReader bundle) => (_view, Count) = (bundle, bundle.Count);
 
     public int Count { get; private set; }
@@ -65,11 +65,19 @@ internal sealed partial class ElementTree
     /// <summary>That block, if there is one.</summary>
     public ReadOnlySpan<byte> Packed => _packed;
 
-    /// <summary>The bundle of a view; otherwise empty.</summary>
-    public ReadOnlySpan<byte> ViewedBundle => _view is null ? [] : _view.Bundle;
+    /// <summary>The bundle of a view.</summary>
+    public BundleReader? View => _view;
+
+    public bool IsView => _view is not null;
+
+    /// <summary>The changes of a view, once there are some.</summary>
+    public EditedBundle? Edited { get; private set; }
+
+    /// <summary>The bundle of an unchanged view; otherwise empty.</summary>
+    public ReadOnlySpan<byte> ViewedBundle => _view is null || Edited is not null ? [] : _view.Bundle;
 
     /// <summary>About how much memory the elements take.</summary>
-    public long Bytes => _root is null ? _packed.Length : _leaves.Bytes;
+    public long Bytes => _root is not null ? _leaves.Bytes : _view is null ? _packed.Length : Edited?.Bytes ?? _view.ExpandedBytes;
 
     /// <summary>Whether the elements are few and simple enough for an <see cref="ElementBundle"/>.</summary>
     public bool CanEncode
@@ -96,7 +104,7 @@ internal sealed partial class ElementTree
             return null;
         }
 
-        long bytes = _view is not null ? _view.Bundle.Length
+        long bytes = !ViewedBundle.IsEmpty ? ViewedBundle.Length
             : IsPacked && Count < MeasuredFrom ? Bytes
             : Math.Abs(Bytes - _measured.Tree) > _measured.Tree / 4 ? BundleWriter.Encode(types, this).Length
             : _measured.Bundle * Bytes / _measured.Tree;
@@ -112,7 +120,7 @@ internal sealed partial class ElementTree
     {
         if (_root is not { } node)
         {
-            return Flat(_view?.Search(suffix) ?? PackedElements.Search(_packed, suffix));
+            return Flat(_view is null ? PackedElements.Search(_packed, suffix) : SearchView(suffix));
         }
 
         if (Count < FingersFrom)
@@ -144,10 +152,10 @@ internal sealed partial class ElementTree
         Position missed, ReadOnlySpan<byte> suffix, in RecordState state, ElementMarks marks, bool isQueued = false)
     {
         int at = ~missed.Index;
-        Invariant.That(at >= 0 && _view is null, "an element is added once, and not to a view");
+        Invariant.That(at >= 0, "an element is added once");
         if (missed.Leaf is not { } leaf)
         {
-            return AddPacked(at, suffix, state, marks);
+            return _view is null ? AddPacked(at, suffix, state, marks) : AddToView(at, suffix, state, marks);
         }
 
         if (leaf.IsFull)
@@ -175,9 +183,15 @@ internal sealed partial class ElementTree
     /// <param name="marks">What else is known of it from now on.</param>
     public void Replace(Position at, ReadOnlySpan<byte> suffix, in RecordState state, ElementMarks marks)
     {
+        if (_view is not null && CanEdit(suffix, state))
+        {
+            Edit(BeginEdit().Put(at.Index, replaced: 1, suffix, state, marks));
+            return;
+        }
+
         if (_root is null)
         {
-            if (PackedElements.CanHold(suffix, state))
+            if (_view is null && PackedElements.CanHold(suffix, state))
             {
                 byte[] packed = PackedElements.Replace(_packed, at.Index, state, marks);
                 if (packed.Length <= PackedElements.BytesMax)
@@ -194,9 +208,25 @@ internal sealed partial class ElementTree
         at.Leaf!.Replace(at.Index, suffix, state, marks);
     }
 
-    /// <summary>Makes a tree of a packed block.</summary>
+    /// <summary>Makes a packed block or a tree of a view.</summary>
+    /// <exception cref="Abstractions.Crdt.RecordFormatException">The bundle is damaged.</exception>
+    public void Expand()
+    {
+        if (_view is null)
+        {
+            return;
+        }
+
+        ElementTree expanded = ElementBundle.Expand(this);
+        int bundleBytes = Edited is null ? _view.Bundle.Length : (int)(_measured.Bundle * Bytes / _measured.Tree);
+        (_view, Edited, _packed, _root, _leaves) = (null, null, expanded._packed, expanded._root, expanded._leaves);
+        NoteBundleBytes(bundleBytes);
+    }
+
+    /// <summary>Makes a tree of a packed block or a view.</summary>
     public void Unpack()
     {
+        Expand();
         if (_root is not null)
         {
             return;
@@ -300,6 +330,17 @@ internal sealed partial class ElementTree
     /// <param name="at">Where it is.</param>
     public void Remove(Position at)
     {
+        if (Edited is { IsOutgrown: true })
+        {
+            Expand();
+            at = Find(at.SuffixBytes);
+        }
+        else if (_view is not null)
+        {
+            Edit(BeginEdit().Remove(at.Index));
+            return;
+        }
+
         Count--;
         if (_root is null)
         {
@@ -344,7 +385,7 @@ internal sealed partial class ElementTree
         return leaf?.FirstSuffix.ToArray();
     }
 
-    /// <summary>Counts the elements of each kind; all are visible.</summary>
+    /// <summary>Counts the elements of each kind; all are visible, and a view is unchanged.</summary>
     public ElementCounts CountKinds()
     {
         ElementCounts counts = default;
@@ -363,7 +404,7 @@ internal sealed partial class ElementTree
     {
         if (_root is null)
         {
-            return _view?.Search(suffix) is int row ? Math.Max(row, ~row) : PackedElements.CountBefore(_packed, suffix);
+            return _view is not null && SearchView(suffix) is int row ? Math.Max(row, ~row) : PackedElements.CountBefore(_packed, suffix);
         }
 
         Position found = Find(suffix);
@@ -487,12 +528,41 @@ internal sealed partial class ElementTree
         return node.Count == 0 ? default : new Position((ElementLeaf)node, node.Count - 1);
     }
 
-    private int FlatEnd => _view?.Count ?? _packed.Length;
+    private int FlatEnd => _view is null ? _packed.Length : Count;
 
     /// <summary>A place in the one block, or a row of the bundle.</summary>
-    private Position Flat(int place) => _view is null ? new Position(_packed, place) : new Position(_view, place);
+    private Position Flat(int place) =>
+        _view is null ? new Position(_packed, place) : Edited is null ? new Position(_view, place) : new Position(Edited, place);
 
     private Position PositionAt(int place) => place < FlatEnd ? Flat(place) : default;
+
+    private int SearchView(ReadOnlySpan<byte> suffix) => Edited?.Search(suffix) ?? _view!.Search(suffix);
+
+    private EditedBundle BeginEdit()
+    {
+        if (Edited is null)
+        {
+            NoteBundleBytes(_view!.Bundle.Length);
+        }
+
+        return Edited ?? new EditedBundle(_view!);
+    }
+
+    private void Edit(EditedBundle edited) => (Edited, Count) = (edited, edited.Count);
+
+    private Position AddToView(int row, ReadOnlySpan<byte> suffix, in RecordState state, ElementMarks marks)
+    {
+        if (!CanEdit(suffix, state))
+        {
+            Expand();
+            return Add(suffix, state, marks);
+        }
+
+        Edit(BeginEdit().Put(row, replaced: 0, suffix, state, marks));
+        return Flat(row);
+    }
+
+    private bool CanEdit(ReadOnlySpan<byte> suffix, in RecordState state) => Edited?.IsOutgrown != true && PackedElements.CanHold(suffix, state);
 
     private Position AddPacked(int place, ReadOnlySpan<byte> suffix, in RecordState state, ElementMarks marks)
     {

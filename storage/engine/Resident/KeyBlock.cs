@@ -136,7 +136,7 @@ internal sealed class KeyBlock(KeyTypeCatalog types)
         if (HasElements(block))
         {
             bundle = BundleIn(block, out RecordState register);
-            entry.Elements = Collection.Bundled(types, ElementBundle.Expand(types, bundle), register, HasCounters(block));
+            entry.Elements = Collection.Bundled(types, ElementBundle.Open(types, bundle), register, HasCounters(block));
         }
         else
         {
@@ -313,7 +313,7 @@ internal sealed class KeyBlock(KeyTypeCatalog types)
         }
 
         _content.Clear();
-        _content.WriteBytes(elements.Tree.ViewedBundle is { IsEmpty: false } viewed ? viewed : BundleWriter.Encode(types, elements.Tree));
+        _content.WriteBytes(BundleWriter.Encode(types, elements.Tree));
         return (elements.Register.IsEmpty ? 0 : DotBytes) + _content.Length;
     }
 

@@ -17,7 +17,7 @@ internal sealed class KeyPacking(KeyspaceData data)
     /// <summary>Beyond this many, none does.</summary>
     private const int HotEntriesMax = 128 * 1024;
 
-    /// <summary>Unpacking a collection of this many records costs more than a write.</summary>
+    /// <summary>A collection of this many records takes several times the memory while it is unpacked.</summary>
     private const int CostlyRecords = 8;
 
     private const int IdleSeconds = 60;
@@ -96,8 +96,9 @@ internal sealed class KeyPacking(KeyspaceData data)
             KeyEntry entry = shard.Recent.Dequeue();
             if (!entry.IsDropped && (IsHot(shard, entry) || !shard.TryPack(entry)))
             {
+                entry.Elements?.Expand();
+                shard.Account(entry);
                 shard.Hot.Add(entry);
-                shard.HotBundleBytes += BundleBytesOf(entry);
                 shard.HotUsedSince = Math.Min(shard.HotUsedSince, entry.LastUsedSeconds);
             }
         }
@@ -105,24 +106,15 @@ internal sealed class KeyPacking(KeyspaceData data)
         return shard.Recent.Count > keep;
     }
 
+    /// <summary>A view does not count as hot for a few writes in a row, because expanding it would cost more than they did.</summary>
     private bool IsHot(Shard shard, KeyEntry entry) =>
-        !IsEager && shard.Hot.Count < _hotEntriesMax && (entry.Version > 2 || MayStayUnpacked(shard, entry));
+        !IsEager && shard.Hot.Count < _hotEntriesMax && (entry is { Version: > 2, Elements: not { Tree.IsView: true } } || MayStayUnpacked(shard, entry));
 
-    /// <summary>For a key that has seen few writes. An unpacked collection displaces several packed keys from a full shard, so they get only
-    /// a small part of it. The more often one is written, the sooner it gets in, and the clock hand packs those that fall out of use.</summary>
-    private bool MayStayUnpacked(Shard shard, KeyEntry entry)
-    {
-        bool areFew = shard.Hot.Count < _fewEntries;
-        if (entry.Elements is not { Tree.Count: >= CostlyRecords } elements)
-        {
-            return areFew;
-        }
-
-        bool isRewritten = entry.Version > 0 && elements.IsBundled;
-        return data.Memory.IsNearlyFull(shard) ? isRewritten && data.Memory.HasRoomForHotBundles(shard) : areFew || isRewritten;
-    }
-
-    private static long BundleBytesOf(KeyEntry entry) => entry.Elements is { IsBundled: true, Tree.Count: >= CostlyRecords } ? entry.AccountedCost : 0;
+    /// <summary>For a key that has seen few writes. An unpacked collection is faster to write, but would displace several packed keys from a
+    /// full shard. Such collections stay clear of the limit, where idle entries are packed soon, and others would be expanded in their place.</summary>
+    private bool MayStayUnpacked(Shard shard, KeyEntry entry) => entry.Elements is { Tree.Count: >= CostlyRecords } elements
+        ? !data.Memory.IsNearlyFull(shard) && shard.Hot.Count < (entry.Version > 0 && elements.IsBundled ? _hotEntriesMax / 2 : _fewEntries)
+        : shard.Hot.Count < _fewEntries;
 
     private void PackIdle(Shard shard, long now)
     {
@@ -137,7 +129,7 @@ internal sealed class KeyPacking(KeyspaceData data)
                 return;
             }
 
-            (left, shard.HotUsedSince, shard.HotBundleBytes) = (shard.Hot.Count, uint.MaxValue, 0);
+            (left, shard.HotUsedSince) = (shard.Hot.Count, uint.MaxValue);
         }
 
         Repeat(shard, int.MaxValue, () =>
@@ -159,7 +151,6 @@ internal sealed class KeyPacking(KeyspaceData data)
             if (!entry.IsDropped && entry.LastUsedSeconds > usedBefore)
             {
                 hot[kept++] = entry;
-                shard.HotBundleBytes += BundleBytesOf(entry);
                 shard.HotUsedSince = Math.Min(shard.HotUsedSince, entry.LastUsedSeconds);
                 continue;
             }

@@ -122,9 +122,6 @@ internal sealed class MemoryBound(KeyspaceData data, long bytesMax)
     /// <summary>Whether a shard holds three quarters of what it may; no lock is needed.</summary>
     public bool IsNearlyFull(Shard shard) => shard.ResidentBytes / 3 * 4 > LimitOf(shard);
 
-    /// <summary>Whether unpacked bundles take less than an eighth of what a shard may hold.</summary>
-    public bool HasRoomForHotBundles(Shard shard) => shard.HotBundleBytes < LimitOf(shard) / 8;
-
     /// <summary>Whether a shard holds so much, or so many changes, that a write must wait for a checkpoint.</summary>
     public bool IsExceeded(Shard shard)
     {

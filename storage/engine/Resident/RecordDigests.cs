@@ -65,6 +65,32 @@ internal sealed class RecordDigests(KeyTypeCatalog types)
         return sum;
     }
 
+    /// <summary>What the elements of a bundle contribute under a key's <see cref="KeyEntry.DigestSeed"/>.</summary>
+    public ulong SumOf(BundleReader bundle, long seed)
+    {
+        ulong sum = 0;
+        for (int row = 0; row < bundle.Count; row++)
+        {
+            byte tag = bundle.TagAt(row);
+            sum ^= types.IsDerived(tag) ? 0 : Of(XxHash3.HashToUInt64(bundle.SuffixAt(row), seed), tag, bundle.BorrowStateAt(row));
+        }
+
+        return sum;
+    }
+
+    /// <summary>Gives a collection that was just read from a bundle its digest. Most writes only toggle it, so a view's is deferred.</summary>
+    public void Restore(KeyEntry entry)
+    {
+        if (entry.Elements is { Tree.View: { } bundle } elements)
+        {
+            elements.DeferDigest(OfRegister(entry), bundle, entry.DigestSeed);
+        }
+        else
+        {
+            entry.Elements?.DigestSum = SumOf(entry);
+        }
+    }
+
     /// <summary>By how much the digest changes when a record does.</summary>
     public ulong ChangeOf(KeyEntry entry, ReadOnlySpan<byte> suffix, in RecordState was, in RecordState state)
     {

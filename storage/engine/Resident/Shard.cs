@@ -32,9 +32,6 @@ internal sealed class Shard
     /// <summary>All of them were used at this time or later: unix seconds.</summary>
     public uint HotUsedSince;
 
-    /// <summary>The memory of the unpacked bundles among them, as of when each was added or last checked for being idle.</summary>
-    public long HotBundleBytes;
-
     /// <summary>Lower bound of the stamp a running call may have taken, 0 for none.</summary>
     public ulong StampInFlight;
 
@@ -141,7 +138,7 @@ internal sealed class Shard
         entry.HasCountedDeadline = entry.GivenDeadline != Cell.NoDeadline;
         entry.IsDirty = (marks & SlotMarks.Dirty) != 0;
         entry.IsUnwritten = (marks & SlotMarks.Unwritten) != 0;
-        entry.Elements?.DigestSum = _digests.SumOf(entry);
+        _digests.Restore(entry);
         Table.Replace(slot, entry);
         entry.AccountedCost = Blocks.Free(block);
         _dirtyBlockBytes -= entry.IsDirty ? entry.AccountedCost : 0;
