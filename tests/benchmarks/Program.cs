@@ -22,6 +22,7 @@ const string Usage = """
       sustained throughput, CPU time and p99 latency on a million keys, compared with Valkey
                   --rounds 3             interleaved rounds; the table shows medians
                   --scale 100            percentage of the standard request and key counts
+                  --data keys            or collections: 200,000 of each type, with about a hundred short elements
                   --valkey PROGRAM       path of valkey-server, if it is not on PATH
       compare   short runs of many commands, compared with redis-server; leaves out most checkpoint work
                   --rounds 3             interleaved rounds; the table shows medians

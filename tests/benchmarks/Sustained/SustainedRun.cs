@@ -21,6 +21,12 @@ internal static class SustainedRun
     {
         (int rounds, int scale) = (options.Number("rounds", 3), options.Number("scale", 100));
         string program = options.Text("valkey", "valkey-server");
+        IReadOnlyList<SustainedWorkload> workloads = options.Text("data", "keys") switch
+        {
+            "keys" => SustainedWorkload.All,
+            "collections" => SustainedWorkload.OfCollections,
+            string other => throw new OptionException($"--data is {other}; write keys or collections"),
+        };
         options.RejectUnknown();
         if (scale > MaxScale)
         {
@@ -35,7 +41,7 @@ internal static class SustainedRun
         var table = new SustainedTable(valkey.Name);
         for (int round = 1; round <= rounds; round++)
         {
-            foreach (SustainedWorkload workload in SustainedWorkload.All.Select(full => full.Scale(scale)))
+            foreach (SustainedWorkload workload in workloads.Select(full => full.Scale(scale)))
             {
                 LoadResult ofNode = await MeasureAsync(node, workload, checkpoint: true);
                 LoadResult ofValkey = await MeasureAsync(valkey, workload, checkpoint: false);

@@ -9,6 +9,7 @@ internal sealed record SustainedWorkload(string Name, int Requests, int Range, s
 {
     private const int Keys = 1_000_000;
     private const int Queues = 100;
+    private const int Collections = 200_000;
 
     private static readonly string Value = new('v', 100);
 
@@ -28,6 +29,19 @@ internal sealed record SustainedWorkload(string Name, int Requests, int Range, s
         new("LPOP", 900_000, Queues, "LPOP q:__rand_int__") { UsesPreviousData = true },
     ];
 
+    /// <summary>Single writes to many collections of about a hundred short elements. A fill adds 60 to a random key.</summary>
+    public static IReadOnlyList<SustainedWorkload> OfCollections { get; } =
+    [
+        Fill("ZADD", "z", "__rand_int__ m:__rand_int__"),
+        new("ZADD", 1_000_000, Collections, "ZADD z:__rand_int__ __rand_int__ m:__rand_int__") { UsesPreviousData = true },
+        new("ZRANGE of 10", 1_000_000, Collections, "ZRANGE z:__rand_int__ 0 9") { UsesPreviousData = true },
+        Fill("HSET", "h", "f:__rand_int__ __rand_int__"),
+        new("HSET", 1_000_000, Collections, "HSET h:__rand_int__ f:__rand_int__ __rand_int__") { UsesPreviousData = true },
+        Fill("RPUSH", "l", "__rand_int__"),
+        new("RPUSH", 1_000_000, Collections, "RPUSH l:__rand_int__ __rand_int__") { UsesPreviousData = true },
+        new("LPOP", 1_000_000, Collections, "LPOP l:__rand_int__") { UsesPreviousData = true },
+    ];
+
     /// <summary>Whether it runs on the previous workload's data instead of an empty database.</summary>
     public bool UsesPreviousData { get; private init; }
 
@@ -37,4 +51,7 @@ internal sealed record SustainedWorkload(string Name, int Requests, int Range, s
     public TimeSpan Ttl { get; private init; }
 
     public SustainedWorkload Scale(int percent) => this with { Requests = Requests / 100 * percent, Range = Range / 100 * percent };
+
+    private static SustainedWorkload Fill(string command, string prefix, string element) =>
+        new($"{command} of 60", 300_000, Collections, $"{command} {prefix}:__rand_int__ {string.Join(' ', Enumerable.Repeat(element, 60))}");
 }
