@@ -10,7 +10,7 @@ namespace Marekvs.Storage.Engine.Resident;
 internal sealed class EditedBundle
 {
     /// <summary>Beyond either of these, further changes are cheaper in a tree.</summary>
-    private const int PiecesMax = 48;
+    private const int PiecesMax = 32;
     private const int EditBytesMax = 2 * PackedElements.BytesMax;
 
     private readonly BundlePiece[] _pieces;

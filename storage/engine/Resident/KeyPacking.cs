@@ -14,6 +14,10 @@ internal sealed class KeyPacking(KeyspaceData data)
     /// <summary>Up to this many entries, every key counts as hot.</summary>
     private const int FewEntries = 4096;
 
+    /// <summary>And up to this many, every compact collection that is written again. With more, their checkpoints and garbage collections
+    /// cost more than the writes save.</summary>
+    private const int RewrittenMax = 16 * 1024;
+
     /// <summary>Beyond this many, none does.</summary>
     private const int HotEntriesMax = 128 * 1024;
 
@@ -33,6 +37,7 @@ internal sealed class KeyPacking(KeyspaceData data)
 
     private readonly int _recentKeys = Math.Max(8, RecentKeys / data.Shards.Length);
     private readonly int _fewEntries = Math.Max(256, FewEntries / data.Shards.Length);
+    private readonly int _rewrittenMax = RewrittenMax / data.Shards.Length;
     private readonly int _hotEntriesMax = HotEntriesMax / data.Shards.Length;
 
     /// <summary>Whether every write first packs all recent entries, so that tests with few keys meet dirty blocks.</summary>
@@ -110,10 +115,9 @@ internal sealed class KeyPacking(KeyspaceData data)
     private bool IsHot(Shard shard, KeyEntry entry) =>
         !IsEager && shard.Hot.Count < _hotEntriesMax && (entry is { Version: > 2, Elements: not { Tree.IsView: true } } || MayStayUnpacked(shard, entry));
 
-    /// <summary>For a key that has seen few writes. An unpacked collection is faster to write, but would displace several packed keys from a
-    /// full shard. Such collections stay clear of the limit, where idle entries are packed soon, and others would be expanded in their place.</summary>
+    /// <summary>For a key that has seen few writes. An unpacked collection would displace several packed keys from a full shard.</summary>
     private bool MayStayUnpacked(Shard shard, KeyEntry entry) => entry.Elements is { Tree.Count: >= CostlyRecords } elements
-        ? !data.Memory.IsNearlyFull(shard) && shard.Hot.Count < (entry.Version > 0 && elements.IsBundled ? _hotEntriesMax / 2 : _fewEntries)
+        ? !data.Memory.IsNearlyFull(shard) && shard.Hot.Count < (entry.Version > 0 && elements.IsBundled ? _rewrittenMax : _fewEntries)
         : shard.Hot.Count < _fewEntries;
 
     private void PackIdle(Shard shard, long now)
