@@ -36,7 +36,17 @@ internal static class HashCounters
             return Reply.Error(RespErrors.Overflow);
         }
 
-        key.Increment(HashRecord.Kind, call.Args[2], new CounterSum((Int128)amount));
+        if (call.Keyspace.IsAlone && !value.Payload.IsEmpty)
+        {
+            // A counter beside a value would keep the hash from being compact, and a standalone node has no increments to merge.
+            Span<byte> text = stackalloc byte[CounterNumber.TextBytesMax];
+            key.Put(HashRecord.Kind, call.Args[2], RedisNumber.Format((long)total, text), new PutOptions(keepDeadline: true));
+        }
+        else
+        {
+            key.Increment(HashRecord.Kind, call.Args[2], new CounterSum((Int128)amount));
+        }
+
         ChangedFields.NotifyOne(call, key, "hincrby");
         return Reply.Integer((long)total);
     }

@@ -54,7 +54,9 @@ internal readonly ref struct Zset(Key key)
             increments = value.HasCounter ? value.CounterWorth : default;
         }
 
-        if (ScoreSum.TryGetAmount(score, increments, target, out CounterSum amount))
+        // Only a plain integer counter keeps its set compact. A standalone node needs no other kind, as it has no increments to merge.
+        bool isAlone = Key.Call.IsAlone;
+        if ((!isAlone || value.Payload.IsEmpty) && ScoreSum.TryGetAmount(score, increments, target, out CounterSum amount) && (!isAlone || amount.IsInteger))
         {
             Key.Increment(ZsetRecord.Kind, member, amount);
         }

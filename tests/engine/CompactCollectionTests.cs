@@ -39,6 +39,26 @@ public sealed class CompactCollectionTests
     }
 
     [TestMethod]
+    [DataRow("ZADD", "ZINCRBY k 3 1007919", "ZSCORE k 1007919", "4")]
+    [DataRow("ZADD", "ZINCRBY k 0.25 new", "ZSCORE k new", "0.25")]
+    [DataRow("ZADD", "ZADD k GT 7 1007919", "ZSCORE k 1007919", "7")]
+    [DataRow("ZADD", "ZADD k LT 0 1007919", "ZSCORE k 1007919", "0")]
+    [DataRow("ZADD", "ZADD k NX 7 new", "ZSCORE k new", "7")]
+    [DataRow("HSET", "HINCRBY k 1 -19", "HGET k 1", "1007900")]
+    [DataRow("HSET", "HSETNX k new v", "HGET k new", "v")]
+    public async Task Collection_OfAStandaloneNode_StaysCompact_AfterAWriteThatAClusterWouldHaveToMerge(string add, string write, string read, string value)
+    {
+        await using KeyspaceRunner runner = Open(new RunnerSettings(Shards: 1));
+        runner.Run($"{add} k {Elements(add, 0, 100)}");
+        runner.Run(write);
+        runner.Keyspace.Data.Packing.PackIdle(long.MaxValue);
+
+        Assert.AreEqual(1, runner.Keyspace.Data.Shards[0].PackedKeys);
+        await runner.ReopenAsync();
+        Assert.AreEqual($"${value.Length}\r\n{value}\r\n", runner.Run(read));
+    }
+
+    [TestMethod]
     [DataRow("RPUSH", "LPOP k 150", "LRANGE k 0 -1", "LINDEX k -7", "LPOS k 1007919 RANK -1", "SORT_RO k DESC LIMIT 0 3")]
     [DataRow("SADD", "SREM k 1007919", "SMEMBERS k", "SMISMEMBER k 1007919 5", "SINTERCARD 2 k k", "SSCAN k 99999 COUNT 5")]
     [DataRow("ZADD", "ZPOPMAX k 150", "ZRANGE k 0 -1 WITHSCORES", "ZREVRANK k 1007919", "ZREVRANGEBYSCORE k (70 20", "ZCOUNT k 5 999")]

@@ -46,7 +46,9 @@ public sealed class DifferentialTests
     [DataRow(4, 3)]
     [DataRow(5, 2)]
     [DataRow(6, 3)]
-    public async Task AllModules_RandomCommands_AnswerAsRedis(int seed, int protocol)
+    [DataRow(7, 2, false)]
+    [DataRow(8, 3, false)]
+    public async Task AllModules_RandomCommands_AnswerAsRedis(int seed, int protocol, bool isAlone = true)
     {
         using var redis = new RedisServer();
         redis.Run($"HELLO {protocol}");
@@ -77,6 +79,8 @@ public sealed class DifferentialTests
                 await (step / RestartEvery % 2 == 0 ? ours.ReopenAsync() : ours.CrashAsync());
             }
 
+            // A cluster's node writes other records for counters and conditions.
+            ours.Cluster.IsAlone = isAlone;
             ours.Connection.ProtocolVersion = protocol;
             ours.Connection.Database = database;
             DateTimeOffset now = TimeProvider.System.GetUtcNow();

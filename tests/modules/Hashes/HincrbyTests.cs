@@ -6,8 +6,11 @@ namespace Marekvs.Modules.Tests.Hashes;
 public sealed class HincrbyTests : HashCommandTests
 {
     [TestMethod]
-    public void Hincrby_Field_Counts()
+    [DataRow(true)]
+    [DataRow(false)]
+    public void Hincrby_Field_Counts(bool isAlone)
     {
+        Keyspace.Cluster.IsAlone = isAlone;
         Given("HSET h a 10");
         Expect(Resp.Integer(7), "HINCRBY h a -3");
         Expect(Resp.Integer(5), "HINCRBY h new 5");
@@ -18,8 +21,11 @@ public sealed class HincrbyTests : HashCommandTests
     }
 
     [TestMethod]
-    public void Hincrby_FieldWithDeadline_KeepsIt()
+    [DataRow(true)]
+    [DataRow(false)]
+    public void Hincrby_FieldWithDeadline_KeepsIt(bool isAlone)
     {
+        Keyspace.Cluster.IsAlone = isAlone;
         Given("HSET h a 1", "HINCRBY h n 1", "HEXPIRE h 100 FIELDS 2 a n", "HINCRBY h a 1", "HINCRBY h n 1");
         Expect(Integers(100, 100), "HTTL h FIELDS 2 a n");
         Keyspace.Advance(100_000);

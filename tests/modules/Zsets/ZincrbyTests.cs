@@ -39,11 +39,13 @@ public sealed class ZincrbyTests : ZsetCommandTests
     /// <summary>Increments are kept apart from the score so that those of several nodes add up; what comes out is the
     /// double that adding one to the other gives, as in Redis, however the numbers fit together.</summary>
     [TestMethod]
-    [DataRow(1)]
-    [DataRow(2)]
-    [DataRow(3)]
-    public void Zincrby_ManyTimes_IsTheSumOfDoubles(int seed)
+    [DataRow(1, false)]
+    [DataRow(2, false)]
+    [DataRow(3, false)]
+    [DataRow(4, true)]
+    public void Zincrby_ManyTimes_IsTheSumOfDoubles(int seed, bool isAlone)
     {
+        Keyspace.Cluster.IsAlone = isAlone;
         var random = new Random(seed);
         double expected = 0;
         for (int i = 0; i < 400; i++)
