@@ -62,6 +62,9 @@ public static class ElementScan
         written = 0;
         ulong last = 0;
         ElementCursor walk = (cursor == 0 && isPacked ? key.ScanInserted(type.Kind) : null) ?? key.ScanFrom(type.Kind, cursor);
+
+        // One more tells where the next call begins.
+        walk.Expect(visits == long.MaxValue ? visits : visits + 1);
         for (long visited = 0; walk.MoveNext(); visited++)
         {
             if (visited >= visits && walk.Position != last)

@@ -14,7 +14,7 @@ internal readonly ref struct SparseArray(Key key)
     internal long Count => _key.CountOf(ArrayRecords.Element);
 
     /// <summary>The index behind the last element.</summary>
-    internal ulong Length => _key.Scan(ArrayRecords.Element, reverse: true) is var walk && walk.MoveNext()
+    internal ulong Length => WalkFromEnd() is var walk && walk.MoveNext()
         ? ArrayIndex.Decode(walk.Element) + 1
         : 0;
 
@@ -116,4 +116,11 @@ internal readonly ref struct SparseArray(Key key)
 
     private long CountBefore(ulong index) =>
         _key.RankOf(ArrayRecords.Element, ArrayIndex.Encode(index, stackalloc byte[ArrayIndex.Bytes]));
+
+    private ElementCursor WalkFromEnd()
+    {
+        ElementCursor walk = _key.Scan(ArrayRecords.Element, reverse: true);
+        walk.Expect(1);
+        return walk;
+    }
 }

@@ -9,12 +9,15 @@ namespace Marekvs.Modules.Streams;
 /// </summary>
 internal sealed class EntryWalk
 {
+    /// <summary>A range may end long before its count, so no more are asked for at first.</summary>
+    private const int ExpectedMax = 256;
+
     private readonly List<Run> _runs = new(capacity: 1);
     private readonly bool _reverse;
     private readonly StreamId _last;
     private Run? _current;
 
-    private EntryWalk(Key key, StreamId from, StreamId last, bool reverse, StreamGroup? group = null)
+    private EntryWalk(Key key, StreamId from, StreamId last, bool reverse, long count, StreamGroup? group = null)
     {
         _reverse = reverse;
         _last = last;
@@ -30,7 +33,13 @@ internal sealed class EntryWalk
 
             if (reverse ? first >= last : first <= last)
             {
-                _runs.Add(new Run(key.Scan(StreamRecords.Entry, StreamRecords.EntryName(name, origin, first), reverse), origin));
+                ElementCursor entries = key.Scan(StreamRecords.Entry, StreamRecords.EntryName(name, origin, first), reverse);
+                if (count <= ExpectedMax)
+                {
+                    entries.Expect(count);
+                }
+
+                _runs.Add(new Run(entries, origin));
             }
         }
 
@@ -52,15 +61,15 @@ internal sealed class EntryWalk
     /// <summary>The fields of the current entry.</summary>
     internal ReadOnlySpan<byte> Payload => _current!.Entries.Value.Payload;
 
-    /// <summary>Walks from one id to another, both included.</summary>
-    internal static EntryWalk Forward(Key key, StreamId from, StreamId to) => new(key, from, to, reverse: false);
+    /// <summary>Walks from one id to another, both included. The count is a hint of how many entries the caller takes.</summary>
+    internal static EntryWalk Forward(Key key, StreamId from, StreamId to, long count = long.MaxValue) => new(key, from, to, reverse: false, count);
 
     /// <summary>Walks back from one id to a smaller one, both included.</summary>
-    internal static EntryWalk Backward(Key key, StreamId from, StreamId to) => new(key, from, to, reverse: true);
+    internal static EntryWalk Backward(Key key, StreamId from, StreamId to, long count = long.MaxValue) => new(key, from, to, reverse: true, count);
 
     /// <summary>Walks what may be new to a group.</summary>
-    internal static EntryWalk New(Key key, StreamGroup group) =>
-        new(key, StreamId.Zero, StreamId.Max, reverse: false, group);
+    internal static EntryWalk New(Key key, StreamGroup group, long count = long.MaxValue) =>
+        new(key, StreamId.Zero, StreamId.Max, reverse: false, count, group);
 
     /// <summary>The id of the oldest entry, or of the newest; zero when there is none.</summary>
     internal static StreamId End(Key key, bool newest)

@@ -93,7 +93,7 @@ internal static class GroupReads
         }
 
         List<(uint Origin, StreamId Id)> given = [];
-        EntryWalk walk = EntryWalk.New(stream.Key, group);
+        EntryWalk walk = EntryWalk.New(stream.Key, group, answer.Room);
         StreamHead head = stream.Head;
         StreamLag? lag = null;
         while (answer.Room > 0 && walk.MoveNext())

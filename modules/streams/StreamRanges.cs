@@ -67,8 +67,8 @@ internal static class StreamRanges
         }
 
         EntryWalk walk = reverse
-            ? EntryWalk.Backward(stream.Key, range.End, range.Start)
-            : EntryWalk.Forward(stream.Key, range.Start, range.End);
+            ? EntryWalk.Backward(stream.Key, range.End, range.Start, count)
+            : EntryWalk.Forward(stream.Key, range.Start, range.End, count);
         Answer(call.Writer, walk, count);
         return Reply.Written;
     }

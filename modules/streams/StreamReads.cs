@@ -62,7 +62,7 @@ internal static class StreamReads
     private static long Answer(StreamAnswers answer, StreamKey stream, StreamId after, StreamId limit)
     {
         answer.Begin(stream.Key.Name);
-        EntryWalk walk = EntryWalk.Forward(stream.Key, after.Next, limit);
+        EntryWalk walk = EntryWalk.Forward(stream.Key, after.Next, limit, answer.Room);
         while (after != StreamId.Max && answer.Room > 0 && walk.MoveNext())
         {
             answer.TryAdd(walk.Id, walk.Payload);

@@ -9,12 +9,20 @@ internal sealed class CallPages(KeyspaceData data, ColdReader reader, ColdNeeds 
     /// <summary>A call that was put aside so often, and may want other data in each run, reads the store itself.</summary>
     public const int MissesMax = 8;
 
+    private const int MuchBytes = 256 * 1024;
+
     private CallTicket? _ticket;
     private bool _isReading;
     private bool _runsCommands;
 
     /// <summary>Whether walks read the store at once, since the call cannot be put aside.</summary>
     public bool ReadsAtOnce { get; set; }
+
+    /// <summary>Whether the call has loaded more than a few short walks take.</summary>
+    public bool HasLoadedMuch => _ticket?.Supplies.Bytes > MuchBytes;
+
+    /// <summary>Whether full pages are likely to spare the call more runs.</summary>
+    public bool WantsFullPages => HasLoadedMuch || _ticket?.Supplies.ElementMisses >= MissesMax - 2;
 
     /// <summary>Another call begins.</summary>
     public void Begin(CallTicket? ticket, bool isReading, bool runsCommands) =>
@@ -26,8 +34,8 @@ internal sealed class CallPages(KeyspaceData data, ColdReader reader, ColdNeeds 
         entry, tag, bound, reverse,
         direct.IsActive ? ElementPageCache.BytesAtLeast : (int)Math.Min(direct.Allowance, Supplies.ElementPages.BytesFor(entry.Elements!)));
 
-    /// <summary>As the other; what is missing is asked for up to a size.</summary>
-    public ElementPage? Find(KeyEntry entry, byte tag, byte[] bound, bool reverse, int bytes, int rows = int.MaxValue)
+    /// <summary>As the other; what is missing is asked for up to a size, and forwards up to a suffix.</summary>
+    public ElementPage? Find(KeyEntry entry, byte tag, byte[] bound, bool reverse, int bytes, int rows = int.MaxValue, byte[]? end = null)
     {
         Collection elements = entry.Elements!;
         ElementPage? page = direct.IsActive ? null : Supplies.ElementPages.Find(elements, bound, reverse);
@@ -36,7 +44,8 @@ internal sealed class CallPages(KeyspaceData data, ColdReader reader, ColdNeeds 
             return page;
         }
 
-        var request = new ElementPageRequest(entry, elements, elements.Generation, elements.TrimVersion, tag, bound, reverse, bytes) { RowsMax = rows };
+        ElementPageRequest request =
+            new ElementPageRequest(entry, elements, elements.Generation, elements.TrimVersion, tag, bound, reverse, bytes) { RowsMax = rows }.Until(end);
         if (direct.IsActive)
         {
             return direct.ReadPage(request);

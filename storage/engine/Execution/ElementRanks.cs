@@ -18,6 +18,9 @@ internal static class ElementRanks
 
     private const int PageBytesAtLeast = 4096;
 
+    /// <summary>A run of more bytes is divided, however few its elements.</summary>
+    private const int ShortRunBytesMax = 128 * 1024;
+
     /// <summary>Bytes, for each element that a run is to have, of a page by which a long one is divided.</summary>
     private const int DividedBytesMax = 2048;
 
@@ -25,20 +28,20 @@ internal static class ElementRanks
     /// <returns>Of no meaning when a part of the store is missing.</returns>
     public static long RankOf(EngineCall call, KeyEntry entry, byte tag, byte[] suffix)
     {
-        if (!TryFindShort(call, entry, tag, runs => runs.Find(suffix), out ElementRun run))
+        ElementRuns? known = entry.Elements!.HasRuns ? entry.Elements.Runs.Find(tag) : null;
+        if (known?.Last?.AsSpan().SequenceCompareTo(suffix) < 0)
+        {
+            return entry.Elements.CountOf(tag);
+        }
+
+        if (known?.First?.AsSpan().SequenceCompareTo(suffix) >= 0 || !TryFindShort(call, entry, tag, runs => runs.Find(suffix), out ElementRun run))
         {
             return 0;
         }
 
-        long rank = run.Before;
-        RecordCursor walk = PagedCursor.Open(call, entry, tag, run.Low, reverse: false, fromEnd: false);
-        walk.Expect(run.Count);
-        while (rank < run.Before + run.Count && walk.StepCounted() && walk.Suffix.AsSpan().SequenceCompareTo(suffix) < 0)
-        {
-            rank++;
-        }
-
-        return rank;
+        return IsNearerToEnd(known, run, suffix)
+            ? run.Before + run.Count - PagedCursor.Count(call, entry, suffix, run.High, run.Count)
+            : run.Before + PagedCursor.Count(call, entry, run.Low, suffix, run.Count);
     }
 
     /// <summary>A walk before the visible element at an index; null when a part of the store is missing.</summary>
@@ -52,13 +55,12 @@ internal static class ElementRanks
         int near = RunRules.ShortWalk(entry.Elements, call.Pages.RunLength);
         if (index <= near)
         {
-            return Skip(PagedCursor.Open(call, entry, tag, default, reverse: false, fromEnd: true), index);
+            return Skip(PagedCursor.Open(call, entry, tag, default, reverse: false, fromEnd: true), index, PagedCursor.FirstRows);
         }
 
         if (count - index <= near)
         {
-            RecordCursor? end = Skip(PagedCursor.Open(call, entry, tag, default, reverse: true, fromEnd: true), count - index);
-            return end is null ? null : PagedCursor.Open(call, entry, tag, end.Suffix, reverse: false, fromEnd: false);
+            return Turn(call, entry, Skip(PagedCursor.Open(call, entry, tag, default, reverse: true, fromEnd: true), count - index));
         }
 
         if (!TryFindShort(call, entry, tag, runs => runs.FindAt(index), out ElementRun run))
@@ -66,12 +68,36 @@ internal static class ElementRanks
             return null;
         }
 
-        return Skip(PagedCursor.Open(call, entry, tag, run.Low, reverse: false, fromEnd: false), index - run.Before);
+        (long before, long after) = (index - run.Before, run.Before + run.Count - index);
+        return before <= 2 * after
+            ? Skip(PagedCursor.Open(call, entry, tag, run.Low, reverse: false, fromEnd: false), before, PagedCursor.FirstRows)
+            : Turn(call, entry, Skip(PagedCursor.Before(call, entry, tag, run.High), after));
     }
 
-    private static RecordCursor? Skip(RecordCursor walk, long elements)
+    /// <summary>A forward walk before the element that a backward one stands on.</summary>
+    private static PagedCursor? Turn(EngineCall call, KeyEntry entry, RecordCursor? backward) =>
+        backward is null ? null : PagedCursor.Open(call, entry, backward.Suffix[0], backward.Suffix, reverse: false, fromEnd: false);
+
+    /// <summary>Guesses where in its run a suffix lies, by taking names as evenly spread numbers.</summary>
+    private static bool IsNearerToEnd(ElementRuns? runs, in ElementRun run, ReadOnlySpan<byte> suffix)
     {
-        walk.Expect(elements + 1);
+        ReadOnlySpan<byte> low = run.Before == 0 && runs?.First is { } first ? first : run.Low;
+
+        // Without a known end, the last run is counted from the suffix on, which suits a bound behind all names with a prefix.
+        ReadOnlySpan<byte> high = run.High[0] == suffix[0] ? run.High : runs?.Last ?? suffix;
+        if (suffix.SequenceCompareTo(low) <= 0 || suffix.SequenceCompareTo(high) >= 0)
+        {
+            return suffix.SequenceCompareTo(low) > 0;
+        }
+
+        int shared = low.CommonPrefixLength(high);
+        UInt128 number = ElementNode.NumberOf(suffix[shared..]);
+        return ElementNode.NumberOf(high[shared..]) - number < number - ElementNode.NumberOf(low[shared..]);
+    }
+
+    private static RecordCursor? Skip(RecordCursor walk, long elements, int following = 1)
+    {
+        walk.Expect(elements + following);
         while (elements > 0 && walk.StepCounted())
         {
             elements--;
@@ -80,7 +106,7 @@ internal static class ElementRanks
         return elements > 0 ? null : walk;
     }
 
-    /// <summary>Finds a run that is short enough to be walked through, of which the call has what the store has.</summary>
+    /// <summary>Finds a run that is short enough to be walked through.</summary>
     /// <returns>False when a part of the store is missing.</returns>
     private static bool TryFindShort(
         EngineCall call, KeyEntry entry, byte tag, Func<ElementRuns, ElementRun> find, out ElementRun run)
@@ -103,8 +129,14 @@ internal static class ElementRanks
             }
 
             bool isLong = RunCuts.IsLong(runs, run);
+            if (!isLong && run.Count * entry.Elements.AverageBytes <= ShortRunBytesMax && !call.Pages.HasLoadedMuch && !call.Direct.IsActive)
+            {
+                // The walk reads only its own part. If that is much more than the average suggests, the run is divided after all.
+                return true;
+            }
+
             int bytes = isLong
-                ? runs.Length * (int)Math.Min(DividedBytesMax, 2 * Math.Max(ElementReader.RowCost, entry.Elements!.AverageBytes))
+                ? runs.Length * (int)Math.Min(DividedBytesMax, 2 * Math.Max(ElementReader.RowCost, entry.Elements.AverageBytes))
                 : PageBytesAtLeast + ((int)run.Count * ElementBytes);
             if (run.Count > RunCuts.CutsMax * runs.Length && call.Session is not null && call.Pages.TryAwaitDivision(entry, runs, run.Low, bytes))
             {
@@ -118,7 +150,9 @@ internal static class ElementRanks
             }
 
             bool isWhole = page.High.AsSpan().SequenceCompareTo(run.High) >= 0;
-            if (!isLong && (isWhole || page.IsResident || entry.Elements!.ResidentRanges.Find(page.High, reverse: false) is not null))
+
+            // A page also ends early at a resident range, or if another walk has asked for it.
+            if (!isLong && (isWhole || page.CountBytes() < bytes))
             {
                 return true;
             }

@@ -15,8 +15,9 @@ internal sealed class PagedCursor : RecordCursor
     /// <summary>A larger page is not loaded into the collection.</summary>
     private const int RowsAdoptedMax = 512;
 
-    /// <summary>The first page of a medium collection. Most are cold, and a command needs few of their elements.</summary>
-    private const int FirstRows = 16;
+    /// <summary>The first page of a walk, since most commands need few elements. At the ends of a large collection a write
+    /// gets a full one, which the next pops will use.</summary>
+    public const int FirstRows = 16;
     private const int FirstBytes = 2048;
 
     private readonly EngineCall _call;
@@ -37,6 +38,9 @@ internal sealed class PagedCursor : RecordCursor
 
     // The elements that the caller expects from the next page of the store; null if it has not said, 0 after that page.
     private long? _expected;
+
+    // A forward walk reads no page from here on.
+    private byte[]? _end;
 
     private PagedCursor(EngineCall call, KeyEntry entry, byte tag, byte[] bound, bool reverse, bool isFromEnd)
         : base(call, call.KindOf(tag))
@@ -65,8 +69,25 @@ internal sealed class PagedCursor : RecordCursor
         return new PagedCursor(call, entry, tag, bound, reverse, fromEnd);
     }
 
-    /// <summary>As <see cref="CallPages.Find(KeyEntry, byte, byte[], bool, int, int)"/>, but uses and extends the resident ranges.</summary>
-    public static ElementPage? FindPage(EngineCall call, KeyEntry entry, byte tag, byte[] bound, bool reverse, int? bytes = null, int rows = int.MaxValue)
+    /// <summary>A backward walk over what precedes a suffix.</summary>
+    public static PagedCursor Before(EngineCall call, KeyEntry entry, byte tag, byte[] high) => new(call, entry, tag, high, reverse: true, isFromEnd: false);
+
+    /// <summary>Counts the visible elements from one suffix up to another, of which there are at most so many.</summary>
+    public static long Count(EngineCall call, KeyEntry entry, byte[] low, byte[] high, long atMost)
+    {
+        var walk = new PagedCursor(call, entry, low[0], low, reverse: false, isFromEnd: false) { _end = high, _expected = atMost + 1 };
+        long count = 0;
+        while (count < atMost && walk.StepCounted() && walk.Suffix.AsSpan().SequenceCompareTo(high) < 0)
+        {
+            count++;
+        }
+
+        return count;
+    }
+
+    /// <summary>As <see cref="CallPages.Find(KeyEntry, byte, byte[], bool, int, int, byte[])"/>, but uses and extends the resident ranges.</summary>
+    public static ElementPage? FindPage(
+        EngineCall call, KeyEntry entry, byte tag, byte[] bound, bool reverse, int? bytes = null, int rows = int.MaxValue, byte[]? end = null)
     {
         Collection elements = entry.Elements!;
         if (elements.ResidentRanges.Find(bound, reverse) is { } resident)
@@ -77,7 +98,7 @@ internal sealed class PagedCursor : RecordCursor
         // Only the first miss of a run asks for a growing page: a command may start hundreds of walks.
         ElementPage? page = bytes is null && call.Needs.IsEmpty
             ? call.Pages.Find(entry, tag, bound, reverse)
-            : call.Pages.Find(entry, tag, bound, reverse, bytes ?? ElementPageCache.BytesAtLeast, rows);
+            : call.Pages.Find(entry, tag, bound, reverse, bytes ?? ElementPageCache.BytesAtLeast, rows, end);
 
         // After a miss, memory may hold writes over stored elements that were taken for absent.
         if (page is { IsExamined: false } && call.Needs.IsEmpty)
@@ -97,7 +118,7 @@ internal sealed class PagedCursor : RecordCursor
     public override void Expect(long count)
     {
         _expected = count;
-        _isAdopting |= count == 1 && _isFromEnd && _page is null && !_call.Direct.IsActive && _call.Pages.IsMedium(_entry);
+        _isAdopting |= count == 1 && _isFromEnd && _page is null && !_call.Direct.IsActive && (_call.IsReading || _call.Pages.IsMedium(_entry));
     }
 
     public override bool Step() => Step(skipsTombstones: false);
@@ -163,7 +184,7 @@ internal sealed class PagedCursor : RecordCursor
     /// <returns>False at the end of the kind, or when the call does not have the page.</returns>
     private bool TryEnterPage(byte[] bound)
     {
-        bool isAtEnd = _reverse ? bound.AsSpan().SequenceCompareTo([_tag]) <= 0 : bound[0] != _tag;
+        bool isAtEnd = _reverse ? bound.AsSpan().SequenceCompareTo([_tag]) <= 0 : bound[0] != _tag || _end?.AsSpan().SequenceCompareTo(bound) <= 0;
         if (isAtEnd || FindPage(bound) is not { } page)
         {
             return false;
@@ -183,13 +204,14 @@ internal sealed class PagedCursor : RecordCursor
 
     private ElementPage? FindPage(byte[] bound)
     {
-        if (_expected == 0 || _call.Direct.IsActive || !_call.Pages.IsMedium(_entry))
+        bool mayPop = _isFromEnd && (_expected is null || !_call.IsReading);
+        if (_expected == 0 || _call.Direct.IsActive || ((mayPop || _call.Pages.WantsFullPages) && !_call.Pages.IsMedium(_entry)))
         {
             return FindPage(_call, _entry, _tag, bound, _reverse);
         }
 
         long bytesMax = _expected is null ? FirstBytes : _call.Needs.IsEmpty ? _call.Direct.Allowance : ElementPageCache.BytesAtLeast;
-        return FindPage(_call, _entry, _tag, bound, _reverse, (int)bytesMax, rows: (int)Math.Min(_expected ?? FirstRows, int.MaxValue));
+        return FindPage(_call, _entry, _tag, bound, _reverse, (int)bytesMax, rows: (int)Math.Min(_expected ?? FirstRows, int.MaxValue), _end);
     }
 
     /// <summary>Compares in the direction of the walk; the end of the tree comes last.</summary>

@@ -63,5 +63,8 @@ internal sealed record ElementPageRequest(
     public bool IsReadOnce { get; init; }
 
     /// <summary>Where the page of a walk ends at the latest: the store need not be read further.</summary>
-    public byte[]? Limit { get; } = End ?? Elements.ResidentRanges.NextAfter(Tag, Bound, Reverse);
+    public byte[]? Limit { get; private init; } = End ?? Elements.ResidentRanges.NextAfter(Tag, Bound, Reverse);
+
+    /// <summary>The same forward request, for a walk that needs nothing from a suffix on.</summary>
+    public ElementPageRequest Until(byte[]? end) => end is null || Limit?.AsSpan().SequenceCompareTo(end) < 0 ? this : this with { Limit = end };
 }

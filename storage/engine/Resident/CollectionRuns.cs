@@ -128,7 +128,7 @@ internal sealed class CollectionRuns
         _stored = _kinds.Length > 0 ? StoredRuns.Current : StoredRuns.None;
     }
 
-    private ElementRuns? Find(byte tag)
+    public ElementRuns? Find(byte tag)
     {
         foreach (ElementRuns runs in _kinds)
         {

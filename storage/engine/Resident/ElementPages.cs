@@ -72,7 +72,7 @@ internal sealed class ElementPageCache
         }
 
         set.Pages.Add(page);
-        set.BytesAsked = (int)Math.Min(int.MaxValue, (long)set.BytesAsked + request.Bytes);
+        set.BytesAsked = (int)Math.Min(int.MaxValue, set.BytesAsked + Math.Min(request.Bytes, page.CountBytes()));
     }
 
     /// <summary>The page that tells what the store has next from a bound on, or before it in reverse.</summary>
