@@ -243,7 +243,9 @@ internal readonly struct BundleStrings
             ulong offset = piece.IsEdit ? sum - (ulong)_stride : sum - (first == 0 ? 0 : _numbers.Read(section.Bundle, first - 1));
             foreach (ref ulong number in numbers.Slice(row, piece.Count))
             {
-                sum = number += offset += gain;
+                offset += gain;
+                number += offset;
+                sum = number;
             }
 
             row += piece.Count;

@@ -34,10 +34,6 @@ internal static class ElementBundle
 
     public const int DotBytes = sizeof(ulong) + sizeof(uint);
 
-    /// <summary>From so many rows in its first section on, or so many bytes, a bundle is changed as an <see cref="EditedBundle"/>.</summary>
-    private const int EditedFrom = 8;
-    private const int EditedBytesFrom = 256;
-
     /// <summary>The numbers of an element. Timestamps and origins are split, because their halves vary independently.</summary>
     public enum Column
     {
@@ -76,9 +72,7 @@ internal static class ElementBundle
     {
         try
         {
-            ElementTree elements = Expand(BundleReader.OfThread.Open(types, bundle), edited: null);
-            elements.NoteBundleBytes(bundle.Length);
-            return elements;
+            return ExpandOpened(BundleReader.OfThread.Open(types, bundle));
         }
         catch (Exception e) when (e is IndexOutOfRangeException or ArgumentException)
         {
@@ -87,14 +81,11 @@ internal static class ElementBundle
         }
     }
 
-    /// <summary>Elements that can be changed: a view with its own copy of the bundle, unless they are so few that expanding is cheaper.</summary>
-    /// <exception cref="RecordFormatException">The bundle is damaged.</exception>
+    /// <summary>The elements of a packed key, to be changed: a view with its own copy of the bundle, unless they are very few.</summary>
     public static ElementTree Open(KeyTypeCatalog types, ReadOnlySpan<byte> bundle)
     {
-        int at = HeaderBytes + 1;
-        return PackedElements.ReadVarint(bundle, ref at) >= EditedFrom || bundle.Length >= EditedBytesFrom
-            ? new ElementTree(new BundleReader().Open(types, bundle))
-            : Expand(types, bundle);
+        BundleReader reader = BundleReader.OfThread.Open(types, bundle);
+        return reader.Count >= ElementTree.MeasuredFrom ? new ElementTree(new BundleReader().Open(types, bundle)) : ExpandOpened(reader);
     }
 
     /// <summary>The elements of a view as a tree or a packed block, with their marks.</summary>
@@ -130,6 +121,13 @@ internal static class ElementBundle
     }
 
     public static RecordFormatException Damaged() => new("the elements of a small collection are damaged");
+
+    private static ElementTree ExpandOpened(BundleReader bundle)
+    {
+        ElementTree elements = Expand(bundle, edited: null);
+        elements.NoteBundleBytes(bundle.Bundle.Length);
+        return elements;
+    }
 
     private static ElementTree Expand(BundleReader bundle, EditedBundle? edited)
     {

@@ -101,10 +101,10 @@ internal sealed class KeyPacking(KeyspaceData data)
             KeyEntry entry = shard.Recent.Dequeue();
             if (!entry.IsDropped && (IsHot(shard, entry) || !shard.TryPack(entry)))
             {
-                entry.Elements?.Expand();
-                shard.Account(entry);
                 shard.Hot.Add(entry);
                 shard.HotUsedSince = Math.Min(shard.HotUsedSince, entry.LastUsedSeconds);
+                entry.Elements?.Expand();
+                shard.Account(entry);
             }
         }
 
