@@ -7,6 +7,10 @@ namespace Marekvs.Modules.Hashes;
 /// <summary>HSETEX: writes fields with a time to live, all of them or none.</summary>
 internal static class FieldWrites
 {
+    /// <summary>The state of a field that is written only if it is absent. A standalone node has no concurrent writes to rank, and
+    /// only a plain field keeps its hash compact.</summary>
+    internal static DotState StateIfAbsent(in CommandCall call) => call.Keyspace.IsAlone ? DotState.Live : DotState.LiveIfFirst;
+
     internal static Reply SetAndExpire(in CommandCall call)
     {
         if (!FieldOptions.TryParse(call, FieldWords.OfSet, out FieldOptions options, out Reply error))
@@ -28,7 +32,7 @@ internal static class FieldWrites
         var put = new PutOptions(
             options.Deadline,
             options.Has(FieldWords.KeepTtl),
-            options.Has(FieldWords.Fnx | FieldWords.NX) ? DotState.LiveIfFirst : DotState.Live);
+            options.Has(FieldWords.Fnx | FieldWords.NX) ? StateIfAbsent(call) : DotState.Live);
         var changed = new ChangedFields(call, key);
         for (int i = options.First; i < options.End; i += 2)
         {

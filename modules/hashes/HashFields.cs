@@ -1,5 +1,4 @@
 using Marekvs.Abstractions.Commands;
-using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
 
 namespace Marekvs.Modules.Hashes;
@@ -24,7 +23,7 @@ internal static class HashFields
             return Reply.Boolean(false);
         }
 
-        key.Put(HashRecord.Kind, call.Args[2], call.Args[3], new PutOptions(state: DotState.LiveIfFirst));
+        key.Put(HashRecord.Kind, call.Args[2], call.Args[3], new PutOptions(state: FieldWrites.StateIfAbsent(call)));
         ChangedFields.NotifyOne(call, key, "hset");
         return Reply.Boolean(true);
     }

@@ -33,12 +33,12 @@ internal readonly ref struct Zset(Key key)
     /// <summary>Gives a member a score.</summary>
     /// <param name="member">The member, maybe new.</param>
     /// <param name="score">The score.</param>
-    /// <param name="mark">How concurrent scores meet.</param>
+    /// <param name="mark">How concurrent scores meet. A standalone node has none, and omits it to keep the set compact.</param>
     internal void Put(ReadOnlySpan<byte> member, double score, DotState mark = DotState.Live)
     {
         Span<byte> payload = stackalloc byte[Score.Length];
         Score.Write(payload, score);
-        Key.Put(ZsetRecord.Kind, member, payload, new PutOptions(state: mark, ifChanged: true));
+        Key.Put(ZsetRecord.Kind, member, payload, new PutOptions(state: Key.Call.IsAlone ? DotState.Live : mark, ifChanged: true));
     }
 
     /// <summary>Adds to the score of a member, so that increments elsewhere add to it too.</summary>

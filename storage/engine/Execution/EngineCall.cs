@@ -650,12 +650,6 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
         Key key, RecordKind kind, ReadOnlySpan<byte> element, ReadOnlySpan<byte> payload, PutOptions options)
     {
         KeyEntry entry = Keys.ForWrite(key);
-        if (options.State is DotState.LiveIfFirst or DotState.LiveGreatest or DotState.LiveLeast && IsAlone)
-        {
-            // These only rank concurrent writes, and their records cannot be packed.
-            options = new PutOptions(options.Deadline, options.KeepDeadline, DotState.Live, options.IfChanged, options.IsNew);
-        }
-
         if (!IsSingle(kind))
         {
             if (!kind.IsDependent && entry.IsOrphaned)
