@@ -552,7 +552,9 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
     public ExecuteOutcome Execute(Transaction transaction, ISession session, RespWriter writer, CallTicket ticket)
     {
         ArgumentNullException.ThrowIfNull(transaction);
-        return _runner.Execute(transaction, session, writer, ticket);
+        return ticket is { WantsSlices: true }
+            ? _sliced.Execute(transaction, session, writer, ticket)
+            : _runner.Execute(transaction, session, writer, ticket);
     }
 
     /// <summary>Creates an unbuffered temporary file on the data disk, or returns null if that is too full.</summary>

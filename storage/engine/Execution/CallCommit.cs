@@ -90,7 +90,7 @@ internal sealed class CallCommit(
         {
             context.Presence.NoteWritten(key.Entry, call.Dot.Stamp);
             call.Notices.AddChange(key.Entry.Name);
-            if (key.IsNew)
+            if (key.IsNew && call.Ticket?.Reservation?.IsOfTransaction != true)
             {
                 call.Notices.AddNew(created++, key.Entry.Name);
             }

@@ -56,10 +56,9 @@ internal readonly ref struct CommandWork(CommandSpec command, CommandArgs args) 
         call.BeginCommand(command, _args);
         call.Slicing = command.Slicing;
         Reply reply = ResetsTooMuch(call) && call.TryRunInSlices() ? Reply.None : command.Run(new CommandCall(command, _args, call, writer, session, retry));
-        if (call.Slicing == Slicing.Elements && call.Needs.IsOfStore && call.Direct.HasLoadedTooMuch(command, _args))
+        if (call.Slicing == Slicing.Elements)
         {
-            call.Needs.Clear();
-            call.Reservations.WantsSlices = true;
+            call.SliceIfLoadedTooMuch(command, _args);
         }
 
         if (call.Needs.HasKeys && !MayAccessValues())
@@ -68,13 +67,7 @@ internal readonly ref struct CommandWork(CommandSpec command, CommandArgs args) 
         }
 
         call.EndCommand(command, _args);
-        if (call.Reservations.WantsSlices && call.Needs.IsEmpty)
-        {
-            // Only now is it known that the command runs on this node, and that it sees the writes that precede it.
-            (call.Ticket!.WantsSlices, call.Ticket.Slicing, call.Ticket.Seed) = (true, call.Slicing, (ulong)call.Random.Next());
-            call.RunElsewhere();
-        }
-
+        call.DeferIfSliced();
         return reply;
     }
 

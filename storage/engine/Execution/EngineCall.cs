@@ -395,7 +395,13 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
         reply = command.Run(new CommandCall(command, args, this, writer, session, retry));
         (Found, found) = (found, Found);
         Invariant.That(reply.Kind != ReplyKind.Wait, "a command that another runs does not wait");
+        if (command.Slicing == Slicing.Elements)
+        {
+            SliceIfLoadedTooMuch(command, args);
+        }
+
         EndCommand(command, args);
+        DeferIfSliced();
         bool isDone = Needs.IsEmpty;
         _repeated.Step = isDone ? _repeated.Step + 1 : step;
         if (!isDone)
@@ -474,10 +480,35 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
     public override bool TryRunInSlices()
     {
         Slicing = Slicing == Slicing.Elements ? Slicing : Slicing.None;
-        return Reservations.WantsSlices = !_runsCommands;
+        return Reservations.WantsSlices |= MayRunInSlices;
     }
 
-    public override bool HasRunInSlices => _ticket is { HasRunInSlices: true };
+    /// <summary>A transaction or script does only where nobody could see a part of it, and only once.</summary>
+    public bool MayRunInSlices => !_runsCommands ||
+        (IsAlone && _ticket is { IsOfMaster: false, HasRunInSlices: false, HasRoom: not false } && Session is { TracksReads: false } && !_data.Moves.HasReplicas());
+
+    public override bool HasRunInSlices => !_runsCommands && _ticket is { HasRunInSlices: true };
+
+    /// <summary>Asks for slices if a command of <see cref="Slicing.Elements"/> has loaded more than its working memory.</summary>
+    public void SliceIfLoadedTooMuch(CommandSpec command, CommandArgs args)
+    {
+        if (Needs.IsOfStore && MayRunInSlices && Direct.HasLoadedTooMuch(command, args))
+        {
+            Needs.Clear();
+            Reservations.WantsSlices = true;
+        }
+    }
+
+    /// <summary>Ends a run that has asked for slices and missed nothing. Only then is it known that the command runs on this node, and
+    /// that it sees the writes that precede it.</summary>
+    public void DeferIfSliced()
+    {
+        if (Reservations.WantsSlices && Needs.IsEmpty)
+        {
+            (_ticket!.WantsSlices, _ticket.Slicing, _ticket.Seed) = (true, Slicing, (ulong)Random.Next());
+            RunElsewhere();
+        }
+    }
 
     /// <remarks>Until a call reads directly, its allowance limits what is loaded for it.</remarks>
     public override long HeldBytes(Key key) => !Direct.IsActive || Find(key) is not { Elements: { } elements } ? 0

@@ -7,11 +7,35 @@ namespace Marekvs.Storage.Engine.Execution;
 /// <summary>Writes what a key shows under another name, as writes of the call: counters stay counters.</summary>
 internal readonly struct KeyCopying(EngineCall call, ElementVerbs elements, KeyTypeCatalog types)
 {
+    public static void CopyRecord(Key source, scoped in ElementValue value, Key destination, RecordKind kind, ReadOnlySpan<byte> element, bool isSingle)
+    {
+        if (kind.Copy is { } copy && HasPayload(value))
+        {
+            copy(source, element, value.Payload, destination);
+            WriteCounter(destination, kind, element, value, isSingle);
+        }
+        else
+        {
+            WriteRecord(destination, kind, element, value, isSingle);
+        }
+    }
+
+    /// <summary>Writes a record just as it is.</summary>
+    public static void WriteRecord(Key key, RecordKind kind, ReadOnlySpan<byte> element, scoped in ElementValue value, bool isSingle)
+    {
+        if (HasPayload(value))
+        {
+            key.Put(kind, element, value.Payload, new PutOptions(value.Deadline));
+        }
+
+        WriteCounter(key, kind, element, value, isSingle);
+    }
+
     public void Copy(Key source, KeyEntry from, in RecordState value, Key destination)
     {
         if (value.IsVisible)
         {
-            CopyRecord(source, value.ToValue(), destination, types.Single!.Kind, element: default);
+            CopyRecord(source, value.ToValue(), destination, types.Single!.Kind, element: default, isSingle: true);
             return;
         }
 
@@ -29,6 +53,31 @@ internal readonly struct KeyCopying(EngineCall call, ElementVerbs elements, KeyT
         }
     }
 
+    private static bool HasPayload(in ElementValue value) => !value.HasCounter || !value.Payload.IsEmpty;
+
+    private static void WriteCounter(Key key, RecordKind kind, ReadOnlySpan<byte> element, scoped in ElementValue value, bool isSingle)
+    {
+        if (!value.HasCounter)
+        {
+            return;
+        }
+
+        key.Increment(kind, element, value.CounterWorth);
+        if (value.Deadline == Cell.NoDeadline)
+        {
+            return;
+        }
+
+        if (isSingle)
+        {
+            key.SetDeadline(value.Deadline);
+        }
+        else
+        {
+            key.SetElementDeadline(kind, element, value.Deadline);
+        }
+    }
+
     private void CopyElements(Key source, KeyEntry from, RecordKind kind, Key destination)
     {
         if (from.Elements!.Hidden is { } hidden)
@@ -40,7 +89,7 @@ internal readonly struct KeyCopying(EngineCall call, ElementVerbs elements, KeyT
         RecordCursor walk = elements.ScanInserted(from, kind) ?? elements.Scan(from, kind, default, reverse: false);
         while (walk.MoveNext())
         {
-            CopyRecord(source, walk.State.ToValue(), destination, kind, walk.Element);
+            CopyRecord(source, walk.State.ToValue(), destination, kind, walk.Element, isSingle: false);
         }
     }
 
@@ -62,41 +111,8 @@ internal readonly struct KeyCopying(EngineCall call, ElementVerbs elements, KeyT
 
             if (exists)
             {
-                CopyRecord(source, value, destination, kind, element);
+                CopyRecord(source, value, destination, kind, element, isSingle: false);
             }
-        }
-    }
-
-    private void CopyRecord(Key source, scoped in ElementValue value, Key destination, RecordKind kind, ReadOnlySpan<byte> element)
-    {
-        bool hasPayload = !value.HasCounter || !value.Payload.IsEmpty;
-        if (hasPayload && kind.Copy is { } copy)
-        {
-            copy(source, element, value.Payload, destination);
-        }
-        else if (hasPayload)
-        {
-            call.Put(destination, kind, element, value.Payload, new PutOptions(value.Deadline));
-        }
-
-        if (!value.HasCounter)
-        {
-            return;
-        }
-
-        call.Increment(destination, kind, element, value.CounterWorth);
-        if (value.Deadline == Cell.NoDeadline)
-        {
-            return;
-        }
-
-        if (ReferenceEquals(kind, types.Single?.Kind))
-        {
-            call.SetDeadline(destination, value.Deadline);
-        }
-        else
-        {
-            call.SetElementDeadline(destination, kind, element, value.Deadline);
         }
     }
 }

@@ -150,7 +150,16 @@ public sealed class Transaction
     /// <summary>See <see cref="KeyspaceCall.Found"/>.</summary>
     internal object? FoundAt(int index) => index < _lastReplied ? _steps[index].Found : null;
 
-    internal void SetFound(int index, object? found) => _steps[index].Found = found;
+    /// <summary>Notes how a command's run went.</summary>
+    internal void Conclude(int index, object? found, ReadOnlySpan<byte> reply, long ticks)
+    {
+        byte[]? error = reply is [(byte)'-', ..] ? reply[1..reply.IndexOf((byte)'\r')].ToArray() : null;
+        (_steps[index].Found, _steps[index].Result) = (found, new StepResult(ticks, error) { ReplyBytes = reply.Length });
+        if (!CommandAt(index).CanRunAgain)
+        {
+            SetReply(index, reply);
+        }
+    }
 
     private sealed class Step(CommandSpec command, KeptArguments args)
     {

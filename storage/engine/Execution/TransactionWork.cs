@@ -189,14 +189,7 @@ internal readonly struct TransactionWork(Transaction transaction, TimeProvider t
             return;
         }
 
-        transaction.SetFound(index, found);
         writer.Write(answer);
-        ReadOnlySpan<byte> written = writer.Written[mark..];
-        byte[]? error = written is [(byte)'-', ..] ? written[1..written.IndexOf((byte)'\r')].ToArray() : null;
-        transaction.SetResult(index, new StepResult(time.GetTimestamp() - started, error) { ReplyBytes = written.Length });
-        if (!command.CanRunAgain)
-        {
-            transaction.SetReply(index, writer.Written[mark..]);
-        }
+        transaction.Conclude(index, found, writer.Written[mark..], time.GetTimestamp() - started);
     }
 }

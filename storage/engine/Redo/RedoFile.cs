@@ -52,9 +52,8 @@ internal sealed class RedoFile : IDisposable
     /// <param name="freesSpace">See <see cref="FreesSpace"/>.</param>
     public static RedoFile Create(string path, int names, bool freesSpace)
     {
-        var file = new RedoFile(path + DraftExtension, FileMode.Create) { _marks = new byte[MarksMin + names] };
-        file._marks[^1] = freesSpace ? FreesSpaceMark : (byte)0;
-        file.Length = file.FirstFrame;
+        var file = new RedoFile(path + DraftExtension, FileMode.Create) { _marks = [freesSpace ? FreesSpaceMark : (byte)0] };
+        file.ExpectKeys(names);
         return file;
     }
 
@@ -79,6 +78,13 @@ internal sealed class RedoFile : IDisposable
             file.Dispose();
             throw;
         }
+    }
+
+    /// <summary>Makes room for the marks of some keys in a draft without frames.</summary>
+    public void ExpectKeys(int count)
+    {
+        _marks = [.. new byte[MarksMin + count - 1], _marks[^1]];
+        Length = FirstFrame;
     }
 
     public void Append(RedoFrameKind kind, byte[] key, ReadOnlySpan<byte> content)

@@ -14,6 +14,9 @@ internal sealed class RedoWriter(RedoFile file, int sliceBytes, DiskRoom room)
     private readonly OpenFrame _observed = new(RedoFrameKind.Observed);
     private long _checkedAt;
 
+    /// <inheritdoc cref="RedoFile.ExpectKeys"/>
+    public void ExpectKeys(int count) => file.ExpectKeys(count);
+
     /// <summary>The frame for the next write of a key.</summary>
     /// <param name="key">The stored name.</param>
     /// <param name="deadline">The deadline of the collection that the write changes, if it does not replace the key.</param>

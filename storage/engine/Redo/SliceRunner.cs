@@ -37,8 +37,11 @@ internal sealed class SliceRunner
 
     public CallTicket Ticket { get; }
 
-    /// <summary>Lets the writes run on a full disk: see <see cref="WriteRefusals.FreesSpace"/>.</summary>
-    public void NoteFreesSpace() => _write = new CommandSpec("SLICE", 2, CommandFlags.Write, KeySpec.One.Used(KeyUse.RW | KeyUse.Delete), Handle);
+    /// <summary>The keys of a command that may run on a full disk: see <see cref="WriteRefusals.FreesSpace"/>.</summary>
+    public static KeySpec RemovedKeys { get; } = KeySpec.One.Used(KeyUse.RW | KeyUse.Delete);
+
+    /// <summary>Lets the writes run on a full disk.</summary>
+    public void NoteFreesSpace() => _write = new CommandSpec("SLICE", 2, CommandFlags.Write, RemovedKeys, Handle);
 
     /// <returns>False if the ticket is parked.</returns>
     /// <exception cref="SliceRefusedException">Nothing was written.</exception>
@@ -58,14 +61,35 @@ internal sealed class SliceRunner
         {
             (Action? load, Ticket.PendingLoad) = (Ticket.PendingLoad, null);
             load?.Invoke();
-            Task ready = Ticket.WhenReady().AsTask();
-            if (_services.RunsInline && !ready.IsCompleted)
+            WaitUntilReady();
+        }
+    }
+
+    /// <summary>Adds a key to the reservation, and blocks while another command has it.</summary>
+    /// <param name="name">The key, as clients name it.</param>
+    public void Reserve(byte[] name)
+    {
+        while (_services.Data.Reservations.TryExtend(Ticket.Reservation!, name) is { } conflict)
+        {
+            if (conflict.Refusal is { } refusal)
             {
-                throw new SliceRefusedException("TRYAGAIN a key of this command is not available: it was not executed"u8);
+                throw new SliceRefusedException(refusal);
             }
 
-            ready.Wait(_services.Closing);
+            conflict.Park(Ticket);
+            WaitUntilReady();
         }
+    }
+
+    private void WaitUntilReady()
+    {
+        Task ready = Ticket.WhenReady().AsTask();
+        if (_services.RunsInline && !ready.IsCompleted)
+        {
+            throw new SliceRefusedException("TRYAGAIN a key of this command is not available: it was not executed"u8);
+        }
+
+        ready.Wait(_services.Closing);
     }
 
     private bool TryRun(CommandSpec command, byte[] key, SliceWork work, bool blocks)

@@ -20,6 +20,11 @@ internal class SlicedCall(SliceServices services, SliceRunner slices, int[] spac
     /// <summary>Whether the handler has called <see cref="RunAgainAfterSlices"/>.</summary>
     public bool RunsAgain { get; private set; }
 
+    public CallNotices Notices => notices;
+
+    /// <summary>Before the first write, says how many keys are written, if the command does not name them.</summary>
+    public void ExpectKeys(int count) => redo.ExpectKeys(count);
+
     public override void RunAgainAfterSlices() => RunsAgain = true;
 
     public override void RenewDot() => _dot = null;

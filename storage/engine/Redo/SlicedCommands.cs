@@ -52,32 +52,21 @@ internal sealed class SlicedCommands : IAsyncDisposable
     /// <summary>Runs a call whose handler has asked for slices.</summary>
     public ExecuteOutcome Execute(CommandSpec command, CommandArgs args, ISession session, RespWriter writer, CallTicket ticket)
     {
-        if (ticket.Sliced is not SlicedCommand running)
+        if (ticket.Sliced is not null)
         {
-            var reservation = new Reservation(KeysOf(command, args));
-            if (_services.Data.Reservations.TryAdd(reservation) is { } conflict)
-            {
-                ticket.WantsSlices = false;
-                return ticket.WaitFor(conflict, writer);
-            }
-
-            ticket.Sliced = running = new SlicedCommand(_services, reservation, ticket);
-            ticket.ReleaseResources();
-            var request = new SlicedRequest(
-                command, new KeptArguments(args), session.Database, _services.Data.Databases.Spaces, writer.ProtocolVersion, (int)ticket.Seed!,
-                ticket.Slicing, session.State);
-            Schedule(running, () => running.Prepare(request, NextPath()));
+            return Continue(writer, ticket);
         }
 
-        bool hasAdvanced = _services.RunsInline && TryStepInline(running);
-        ExecuteOutcome outcome = running.Reply(writer);
-        if (hasAdvanced && outcome == ExecuteOutcome.Parked)
-        {
-            ticket.Resume();
-        }
-
-        return outcome;
+        var kept = new KeptArguments(args);
+        return command.Has(CommandFlags.RunsCommands)
+            ? Stage((call, reply) => call.Run(command, kept, reply), freesSpace: false, session, writer, ticket)
+            : Start(command, kept, new Reservation(KeysOf(command, args)), session, writer, ticket);
     }
+
+    /// <summary>Runs a transaction in which a command has asked for slices.</summary>
+    public ExecuteOutcome Execute(Transaction transaction, ISession session, RespWriter writer, CallTicket ticket) => ticket.Sliced is null
+        ? Stage((call, reply) => call.Run(transaction, reply), transaction.FreesSpace, session, writer, ticket)
+        : Continue(writer, ticket);
 
     public void Tick()
     {
@@ -126,6 +115,54 @@ internal sealed class SlicedCommands : IAsyncDisposable
         }
 
         return names;
+    }
+
+    private ExecuteOutcome Stage(Action<StagedCall, RespWriter> run, bool freesSpace, ISession session, RespWriter writer, CallTicket ticket)
+    {
+        var command = new CommandSpec("STAGE", 2, CommandFlags.Write, freesSpace ? SliceRunner.RemovedKeys : KeySpec.One, (in CommandCall call) =>
+        {
+            run(new StagedCall((SlicedCall)call.Keyspace, session), call.Writer);
+            return Reply.Written;
+        });
+        return Start(command, new KeptArguments(default), new Reservation([]) { IsOfTransaction = true }, session, writer, ticket);
+    }
+
+    private ExecuteOutcome Start(CommandSpec command, KeptArguments args, Reservation reservation, ISession session, RespWriter writer, CallTicket ticket)
+    {
+        if (_services.Data.Reservations.TryAdd(reservation) is { } conflict)
+        {
+            ticket.WantsSlices = false;
+            return ticket.WaitFor(conflict, writer);
+        }
+
+        var running = new SlicedCommand(_services, reservation, ticket);
+        ticket.Sliced = running;
+        ticket.ReleaseResources();
+        var request = new SlicedRequest(
+            command, args, session.Database, _services.Data.Databases.Spaces, writer.ProtocolVersion, (int)ticket.Seed!, ticket.Slicing, session.State);
+        Action? prepare = () => running.Prepare(request, NextPath());
+        if (reservation.IsOfTransaction)
+        {
+            // Its commands use the client's session, so they run on the caller's thread, as a long script does.
+            prepare();
+            prepare = null;
+        }
+
+        Schedule(running, prepare);
+        return Continue(writer, ticket);
+    }
+
+    private ExecuteOutcome Continue(RespWriter writer, CallTicket ticket)
+    {
+        var running = (SlicedCommand)ticket.Sliced!;
+        bool hasAdvanced = _services.RunsInline && TryStepInline(running);
+        ExecuteOutcome outcome = running.Reply(writer);
+        if (hasAdvanced && outcome == ExecuteOutcome.Parked)
+        {
+            ticket.Resume();
+        }
+
+        return outcome;
     }
 
     private string NextPath()

@@ -41,7 +41,7 @@ internal abstract class SlicedReads(SliceServices services, SliceRunner slices, 
 
     public override long KeyCount => Services.Context.Presence.CountKeys(Services.Data);
 
-    protected SliceServices Services { get; } = services;
+    public SliceServices Services { get; } = services;
 
     public override Key Open(ReadOnlySpan<byte> name) => OpenStored(StoredNameOf(name));
 
@@ -57,6 +57,37 @@ internal abstract class SlicedReads(SliceServices services, SliceRunner slices, 
             (live.Type, live.Deadline, live.IsLarge, AverageBytesOf(call, EngineCall.Find(live))));
         return new Key(this, name, handle);
     }
+
+    /// <summary>Opens a key that the reservation may not include yet.</summary>
+    public Key ReserveAndOpen(byte[] stored)
+    {
+        slices.Reserve(StoredName.ForClients(stored).ToArray());
+        return OpenStored(stored);
+    }
+
+    /// <summary>Tells whether a watched key has changed. If not, it will not until the command has ended.</summary>
+    public bool ReserveAndFindChanged(KeyWatch watch)
+    {
+        ReserveAndOpen(watch.Name);
+        return watch.HasChangedBy(_moment.Passed);
+    }
+
+    public byte[] StoredNameOf(ReadOnlySpan<byte> name) => StoredName.Of(spaces[Database!.Value], name.ToArray());
+
+    public bool HasElementDeadlines(Key key) => Read(key, static (_, live) => EngineCall.Find(live)?.Elements?.CountOf(StorageKeys.ElementDeadlineTag) > 0);
+
+    /// <summary>The names that <see cref="Key.ScanInserted"/> would visit.</summary>
+    public List<byte[]>? ListInserted(Key key, RecordKind kind) => Read(key, (_, live) =>
+    {
+        ElementCursor? walk = live.ScanInserted(kind);
+        List<byte[]>? names = walk is null ? null : [];
+        while (walk?.MoveNext() == true)
+        {
+            names!.Add(walk.Element.ToArray());
+        }
+
+        return names;
+    });
 
     public override long WorkingBytes => Limits.WorkingBytes(Services.Data.Memory.BytesMax);
 
@@ -145,8 +176,6 @@ internal abstract class SlicedReads(SliceServices services, SliceRunner slices, 
     protected static InvariantException Unsupported() => new("a command that runs in slices only reads, puts and removes records");
 
     protected static SlicedKey HandleOf(Key key) => (SlicedKey)key.Handle;
-
-    protected byte[] StoredNameOf(ReadOnlySpan<byte> name) => StoredName.Of(spaces[Database!.Value], name.ToArray());
 
     /// <returns>The default value for a key that was absent when it was opened.</returns>
     protected T? Read<T>(Key key, Func<EngineCall, Key, T> read)

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Records;
 
@@ -36,6 +37,22 @@ internal sealed class KeyReservations
         }
     }
 
+    /// <summary>Adds a key to a transaction's reservation.</summary>
+    /// <returns>The reservation that is in the way, or null on success.</returns>
+    public Reservation? TryExtend(Reservation reservation, byte[] name)
+    {
+        lock (_lock)
+        {
+            Reservation? conflict = Array.Find(_all, other => other != reservation && other.Includes(name));
+            if (conflict is null)
+            {
+                reservation.Add(name);
+            }
+
+            return conflict;
+        }
+    }
+
     public void Remove(Reservation reservation)
     {
         lock (_lock)
@@ -52,7 +69,9 @@ internal sealed class KeyReservations
 internal sealed class Reservation(byte[][] names) : ICallObstacle
 {
     private readonly List<IKeyWaiter> _waiters = [];
-    private readonly HashSet<byte[]> _names = new(names, BytesComparer.Instance);
+    private readonly ConcurrentDictionary<byte[], bool> _names =
+        new(concurrencyLevel: 1, names.Distinct(BytesComparer.Instance).Select(static name => KeyValuePair.Create(name, true)), BytesComparer.Instance);
+
     private volatile HashSet<byte[]>? _writtenSet;
     private volatile byte[]? _refusal;
     private bool _hasEnded;
@@ -63,6 +82,9 @@ internal sealed class Reservation(byte[][] names) : ICallObstacle
         get;
         set => (field, _writtenSet) = (value, new(value, BytesComparer.Instance));
     } = [];
+
+    /// <summary>Whether it belongs to a transaction or script, and grows with the keys that this opens. Two of those could deadlock.</summary>
+    public bool IsOfTransaction { get; init; }
 
     public int KeyCount => _names.Count;
 
@@ -84,12 +106,14 @@ internal sealed class Reservation(byte[][] names) : ICallObstacle
         }
     }
 
-    public bool Overlaps(Reservation other) => _names.Overlaps(other._names);
+    public bool Overlaps(Reservation other) => (IsOfTransaction && other.IsOfTransaction) || other._names.Any(pair => _names.ContainsKey(pair.Key));
 
-    public bool Includes(ReadOnlySpan<byte> name) => Contains(_names, name);
+    public void Add(byte[] name) => _names[name] = true;
+
+    public bool Includes(ReadOnlySpan<byte> name) => _names.GetAlternateLookup<ReadOnlySpan<byte>>().ContainsKey(name);
 
     public bool Excludes(ReadOnlySpan<byte> stored, bool writes) =>
-        _writtenSet is { Count: > 0 } written ? Contains(written, stored) : writes && Includes(StoredName.ForClients(stored));
+        _writtenSet is { Count: > 0 } written ? written.GetAlternateLookup<ReadOnlySpan<byte>>().Contains(stored) : writes && Includes(StoredName.ForClients(stored));
 
     public void Park(IKeyWaiter call)
     {
@@ -116,8 +140,6 @@ internal sealed class Reservation(byte[][] names) : ICallObstacle
 
         ResumeWaiters();
     }
-
-    private static bool Contains(HashSet<byte[]> all, ReadOnlySpan<byte> name) => all.GetAlternateLookup<ReadOnlySpan<byte>>().Contains(name);
 
     private void ResumeWaiters()
     {

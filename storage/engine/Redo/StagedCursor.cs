@@ -1,0 +1,69 @@
+using Marekvs.Abstractions.Crdt;
+using Marekvs.Abstractions.Records;
+using Marekvs.Storage.Engine.Resident;
+
+namespace Marekvs.Storage.Engine.Redo;
+
+/// <summary>Merges a walk of the layer below with the rows of a <see cref="StagedKey"/>, which replace or hide its elements.</summary>
+internal sealed class StagedCursor(RecordKind kind, ElementCursor below, IEnumerable<ScratchTree.Entry> staged, bool reverse) : ElementCursor
+{
+    private readonly IEnumerator<ScratchTree.Entry> _rows = staged.GetEnumerator();
+    private readonly RecordWriter _suffixBelow = new(64);
+    private StagedRecord? _record;
+    private bool _hasBelow;
+    private bool _hasRow;
+
+    // Negative if the current element is only a row, positive if it is only below.
+    private int _order;
+
+    public override ReadOnlySpan<byte> Element => _order > 0 ? below.Element : ElementSuffix.NameIn(kind, _rows.Current.Key.Span);
+
+    public override ElementValue Value => _order > 0 ? below.Value : _record!.Value.Value;
+
+    public override ulong Position => ElementSuffix.HashOf(Element);
+
+    public override bool MoveNext()
+    {
+        do
+        {
+            if (_order >= 0 && (_hasBelow = below.MoveNext()))
+            {
+                ElementSuffix.Write(_suffixBelow, kind, below.Element);
+            }
+
+            if (_order <= 0)
+            {
+                _record = (_hasRow = _rows.MoveNext()) ? StagedRow.Decode(_rows.Current.Value).Record : null;
+            }
+
+            _order = !_hasRow ? 1 : !_hasBelow ? -1 : _rows.Current.Key.Span.SequenceCompareTo(_suffixBelow.Written) * (reverse ? -1 : 1);
+        }
+        while (_order <= 0 && _record is null);
+
+        return _hasRow || _hasBelow;
+    }
+}
+
+/// <summary>Walks elements in the order of a list of their names.</summary>
+internal sealed class ListedCursor(KeyLayer key, RecordKind kind, List<byte[]> names) : ElementCursor
+{
+    private int _index = -1;
+    private StagedRecord? _record;
+
+    public override ReadOnlySpan<byte> Element => names[_index];
+
+    public override ElementValue Value => _record!.Value.Value;
+
+    public override ulong Position => ElementSuffix.HashOf(Element);
+
+    public override bool MoveNext()
+    {
+        // An element may have expired since it was listed.
+        for (_record = null; _record is null && ++_index < names.Count;)
+        {
+            _record = key.Find(kind, Element);
+        }
+
+        return _record is not null;
+    }
+}

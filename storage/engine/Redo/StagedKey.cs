@@ -1,0 +1,275 @@
+using Marekvs.Abstractions;
+using Marekvs.Abstractions.Crdt;
+using Marekvs.Abstractions.Records;
+using Marekvs.Storage.Engine.Execution;
+using Marekvs.Storage.Engine.Resident;
+
+namespace Marekvs.Storage.Engine.Redo;
+
+/// <summary>The writes of a command or transaction to one key, as a layer on what the key was before.</summary>
+/// <remarks>Its rows have the order of a real key's, and include the index entries. Ranks take time in proportion to the rows.</remarks>
+internal sealed class StagedKey : KeyLayer
+{
+    private readonly StagingArea _area;
+    private Dictionary<RecordKind, long>? _added;
+    private ScratchTree? _rows;
+
+    // A value that was written in parts.
+    private Stream? _parts;
+
+    public StagedKey(StagingArea area, KeyLayer below, int depth) =>
+        (_area, Below, Depth, Type, Deadline, IsReplaced) = (area, below, depth, below.Type, below.Deadline, below.Type is null);
+
+    public KeyLayer Below { get; private set; }
+
+    /// <summary>How deeply the command is nested that the layer belongs to; 0 for the transaction.</summary>
+    public int Depth { get; private set; }
+
+    /// <summary>Whether nothing of the layer below shows.</summary>
+    public bool IsReplaced { get; private set; }
+
+    public bool HasRows => _rows is not null;
+
+    public override long Count(KeyType type) => type.IsSingle ? (Type == type ? 1 : 0) : IsReplaced || HasRows ? CountOf(type.Kind) : Below.Count(type);
+
+    public override long CountOf(RecordKind kind) => (IsReplaced ? 0 : Below.CountOf(kind)) + (_added?.GetValueOrDefault(kind) ?? 0);
+
+    public override StagedRecord? Find(RecordKind kind, ReadOnlySpan<byte> element)
+    {
+        if (_parts is not null && kind == Type!.Kind)
+        {
+            return new StagedRecord(ReadParts(0, (int)_parts.Length), Counter: null, Deadline, default);
+        }
+
+        StagedRecord? record = Read(kind, element).Record;
+        return record is { } value && Type is { IsSingle: true } ? value with { Deadline = Deadline } : record;
+    }
+
+    public override IReadOnlyList<CellDot> DotsOf(RecordKind kind, ReadOnlySpan<byte> element) => FindRow(kind, element) switch
+    {
+        { Record: { } record } => [new CellDot(record.Dot.Origin, record.Dot.Stamp, DotState.Live, record.Payload)],
+        null when !IsReplaced => Below.DotsOf(kind, element),
+        _ => [],
+    };
+
+    public override ElementCursor Scan(RecordKind kind, ReadOnlySpan<byte> from, bool reverse) => Merge(
+        kind, IsReplaced ? NoElements.Cursor : Below.Scan(kind, from, reverse),
+        from.IsEmpty ? [(byte)(kind.Tag + (reverse ? 1 : 0))] : [.. _area.SuffixOf(kind, from)], reverse);
+
+    public override ElementCursor ScanFrom(RecordKind kind, ulong position) => position > uint.MaxValue ? NoElements.Cursor
+        : Merge(kind, IsReplaced ? NoElements.Cursor : Below.ScanFrom(kind, position), ElementSuffix.At(kind, (uint)position), reverse: false);
+
+    public override ElementCursor ScanAt(RecordKind kind, long index)
+    {
+        if (index < 0 || index >= CountOf(kind))
+        {
+            return NoElements.Cursor;
+        }
+
+        if (_rows is null)
+        {
+            return Below.ScanAt(kind, index);
+        }
+
+        // The rows cannot have moved this element beyond the wanted one.
+        ElementCursor anchor = IsReplaced || index <= _rows.Count ? NoElements.Cursor : Below.ScanAt(kind, index - _rows.Count);
+        byte[] start = anchor.MoveNext() ? anchor.Element.ToArray() : [];
+        ElementCursor walk = Scan(kind, start, reverse: false);
+        for (long rank = start is [] ? 0 : RankOf(kind, start); rank < index; rank++)
+        {
+            walk.MoveNext();
+        }
+
+        return walk;
+    }
+
+    public override long RankOf(RecordKind kind, ReadOnlySpan<byte> element)
+    {
+        byte[] suffix = [.. _area.SuffixOf(kind, element)];
+        return (IsReplaced ? 0 : Below.RankOf(kind, element)) + Walk(kind, [kind.Tag], reverse: false)
+            .TakeWhile(row => row.Key.Span.SequenceCompareTo(suffix) < 0).Sum(static row => (long)StagedRow.Decode(row.Value).Weight);
+    }
+
+    public override List<byte[]>? ListInserted(RecordKind kind)
+    {
+        if (CountOf(kind) > kind.InsertionOrderMax || (IsReplaced ? [] : Below.ListInserted(kind)) is not { } names)
+        {
+            return null;
+        }
+
+        List<(long Created, byte[] Name)> created = [];
+        long bytes = 0;
+        foreach ((byte[] name, StagedRow row) in RowsOf(kind))
+        {
+            if ((bytes += row.Record is { } kept ? name.Length + kept.Payload.Length : 0) > Limits.InsertionOrderBytesMax)
+            {
+                return null;
+            }
+
+            if (row.Record is { Created: > 0 } record)
+            {
+                created.Add((record.Created, name));
+            }
+        }
+
+        return [.. names.Where(name => FindRow(kind, name) is null or { Record.Created: 0 }), .. created.OrderBy(static row => row.Created).Select(static row => row.Name)];
+    }
+
+    public override int PagedLength(RecordKind kind) => !IsReplaced ? Below.PagedLength(kind) : kind == Type?.Kind ? (int)(_parts?.Length ?? 0) : 0;
+
+    public override ReadOnlySpan<byte> ReadPart(RecordKind kind, int offset, int limit) => !IsReplaced ? Below.ReadPart(kind, offset, limit)
+        : _parts is not null ? ReadParts(offset, Math.Min(limit - offset, Limits.ValuePartBytes))
+        : Find(kind, default) is { } record ? record.Payload.Span[offset..limit]
+        : default;
+
+    /// <summary>The elements of a kind that this layer has written or removed.</summary>
+    public IEnumerable<(byte[] Name, StagedRow Row)> RowsOf(RecordKind kind) =>
+        Walk(kind, [kind.Tag], reverse: false).Select(row => (ElementSuffix.NameIn(kind, row.Key.Span).ToArray(), StagedRow.Decode(row.Value)));
+
+    /// <summary>An element as it is now, to be passed to <see cref="Write"/>.</summary>
+    public StagedRow Read(RecordKind kind, ReadOnlySpan<byte> element) =>
+        FindRow(kind, element) ?? (!IsReplaced && Below.Find(kind, element) is { } record ? new StagedRow(IsBelow: true, record with { Created = 0 }) : default);
+
+    /// <summary>Writes or removes an element and its index entry. A single record replaces the key's content, but not its deadline.</summary>
+    public void Write(RecordKind kind, ReadOnlySpan<byte> element, StagedRow old, StagedRecord? record)
+    {
+        KeyType type = _area.Types.TypeOf(kind.Tag)!;
+        if (type.IsSingle)
+        {
+            long deadline = Deadline;
+            Delete();
+            (Deadline, old) = (deadline, default);
+        }
+        else if (Type is null && kind.IsDependent)
+        {
+            return;
+        }
+
+        Type ??= type;
+        if (record is { Created: 0 } written)
+        {
+            record = written with { Created = old.Record?.Created ?? _area.NextElement() };
+        }
+
+        WriteIndexEntry(kind, element, old.Record, exists: false);
+        WriteIndexEntry(kind, element, record, exists: true);
+        PutRow(kind, element, old, record);
+    }
+
+    /// <summary>See <see cref="Key.PutPart"/>.</summary>
+    public void WritePart(RecordKind kind, int offset, ReadOnlySpan<byte> part)
+    {
+        if (offset == 0)
+        {
+            Delete();
+            (Type, _parts) = (_area.Types.TypeOf(kind.Tag), _area.CreateFile());
+        }
+
+        _parts!.Position = offset;
+        _parts.Write(part);
+    }
+
+    public void SetDeadline(long deadline) => Deadline = Type is null ? Cell.NoDeadline : deadline;
+
+    public void Delete() => (Type, Deadline, IsReplaced, _rows, _added, _parts) = (null, Cell.NoDeadline, true, null, null, null);
+
+    /// <summary>A key goes with its last independent element.</summary>
+    public void DeleteIfEmpty()
+    {
+        if (Type is { IsSingle: false } && Type.Kinds.All(kind => kind.IsDependent || CountOf(kind) == 0))
+        {
+            Delete();
+        }
+    }
+
+    /// <summary>Copies a live key whose elements can expire, before any of them is written. Otherwise its counts would drift.</summary>
+    public void DetachFromExpiringElements()
+    {
+        if (IsReplaced || HasRows)
+        {
+            return;
+        }
+
+        (Below as StagedKey)?.DetachFromExpiringElements();
+        IsReplaced = Below is LiveKey { HasElementDeadlines: true };
+        foreach (RecordKind kind in IsReplaced ? Type!.Kinds : [])
+        {
+            for (ElementCursor walk = Below.ScanInserted(kind) ?? Below.Scan(kind, default, reverse: false); walk.MoveNext();)
+            {
+                Write(kind, walk.Element, default, StagedRecord.Of(walk.Value));
+            }
+        }
+    }
+
+    /// <summary>Hands the writes over to the command or transaction around this layer's.</summary>
+    /// <returns>The layer that has them now.</returns>
+    public StagedKey Commit()
+    {
+        if (Below is not StagedKey outer || outer.Depth < Depth - 1)
+        {
+            Depth--;
+            return this;
+        }
+
+        if (IsReplaced)
+        {
+            (Below, Depth) = (outer.Below, outer.Depth);
+            outer.Discard();
+            return this;
+        }
+
+        foreach (RecordKind kind in Type!.Kinds)
+        {
+            foreach ((byte[] name, StagedRow row) in RowsOf(kind))
+            {
+                outer.Write(kind, name, outer.Read(kind, name), row.Record);
+            }
+        }
+
+        outer.Deadline = Deadline;
+        Discard();
+        return outer;
+    }
+
+    /// <summary>Frees the layer's space.</summary>
+    public void Discard()
+    {
+        _rows?.Forget();
+        _parts?.Dispose();
+    }
+
+    private StagedRow? FindRow(RecordKind kind, ReadOnlySpan<byte> element) =>
+        _rows?.Find(_area.SuffixOf(kind, element)) is { } row ? StagedRow.Decode(row) : null;
+
+    private IEnumerable<ScratchTree.Entry> Walk(RecordKind kind, byte[] from, bool reverse) => (_rows?.Walk(from, reverse) ?? [])
+        .SkipWhile(row => reverse && row.Key.Span[0] > kind.Tag).TakeWhile(row => row.Key.Span[0] == kind.Tag);
+
+    private ElementCursor Merge(RecordKind kind, ElementCursor below, byte[] from, bool reverse) =>
+        HasRows ? new StagedCursor(kind, below, Walk(kind, from, reverse), reverse) : below;
+
+    private void WriteIndexEntry(RecordKind kind, ReadOnlySpan<byte> element, StagedRecord? record, bool exists)
+    {
+        if (kind.Index is { } index && record is { } indexed)
+        {
+            // An entry that is removed and has no row is below. One that is added is not, because its predecessor is removed first.
+            ReadOnlySpan<byte> entry = _area.IndexEntryOf(index, element, indexed.Value);
+            StagedRow old = FindRow(index.Kind, entry) ?? (exists ? default : new StagedRow(IsBelow: true, StagedRecord.Empty));
+            PutRow(index.Kind, entry, old, exists ? StagedRecord.Empty : null);
+        }
+    }
+
+    private void PutRow(RecordKind kind, ReadOnlySpan<byte> element, StagedRow old, StagedRecord? record)
+    {
+        StagedRow row = old with { Record = record };
+        (_rows ??= new ScratchTree(_area.Nodes)).Put(_area.SuffixOf(kind, element), _area.Encode(row));
+        (_added ??= [])[kind] = _added.GetValueOrDefault(kind) + row.Weight - old.Weight;
+    }
+
+    private byte[] ReadParts(int offset, int count)
+    {
+        byte[] part = new byte[count];
+        _parts!.Position = offset;
+        _parts.ReadExactly(part);
+        return part;
+    }
+}

@@ -1,0 +1,333 @@
+using Marekvs.Abstractions;
+using Marekvs.Abstractions.Crdt;
+using Marekvs.Abstractions.Records;
+using Marekvs.Storage.Engine.Causality;
+using Marekvs.Storage.Engine.Execution;
+using Marekvs.Storage.Engine.Resident;
+
+namespace Marekvs.Storage.Engine.Redo;
+
+/// <summary>A command needs something that cannot be staged. Its transaction runs in memory instead.</summary>
+internal sealed class NotStageableException : Exception;
+
+/// <summary>The keys as the commands of a staged transaction read and write them. <see cref="StagedCall"/> runs those commands.</summary>
+/// <param name="live">Reads the keyspace, and gets the final writes.</param>
+internal abstract class StagedKeyspace(SlicedCall live) : KeyspaceCall
+{
+    /// <summary>A shorter range is removed by its handler, which holds the names meanwhile.</summary>
+    private const int RangeElementsMin = 16;
+
+    private readonly StagingArea _area = new(live, live.Services.Data.Types);
+    private readonly OrderedDictionary<byte[], Slot> _slots = new(SuffixComparer.Instance);
+
+    public override long Now => live.Now;
+
+    public override long TimeOfDay => live.TimeOfDay;
+
+    public override Dot Dot => live.Dot;
+
+    public override Random Random => live.Random;
+
+    public override Origin Origin => live.Origin;
+
+    public override bool IsAlone => true;
+
+    public override long ArrivedThrough => long.MaxValue;
+
+    public override int Databases => live.Databases;
+
+    public override int? Database
+    {
+        get => live.Database;
+        set => live.Database = value ?? 0;
+    }
+
+    public override IReadOnlyList<KeyType> Types => live.Types;
+
+    public override long WorkingBytes => live.WorkingBytes;
+
+    public override long KeyCount => throw new NotStageableException();
+
+    protected SlicedCall Live => live;
+
+    /// <summary>The innermost command that is running.</summary>
+    protected StagedStep Step { get; set; } = new(Depth: 0);
+
+    public override void RenewDot() => live.RenewDot();
+
+    public override Stream CreateScratchFile() => live.CreateScratchFile();
+
+    public override Key Open(ReadOnlySpan<byte> name)
+    {
+        byte[] stored = live.StoredNameOf(name);
+        if (!_slots.TryGetValue(stored, out Slot? slot))
+        {
+            _slots[stored] = slot = new Slot(stored, new LiveKey(live, stored));
+        }
+
+        if (Step.IsReading && slot.Top.Type is null)
+        {
+            Notify(KeyspaceEvents.KeyMiss, "keymiss", name);
+        }
+
+        return new Key(this, name, slot);
+    }
+
+    public override bool TryOpenUnnamed(ReadOnlySpan<byte> name, out Key key)
+    {
+        key = Open(name);
+        return true;
+    }
+
+    public override byte[] StoredNameOf(Key key) => SlotOf(key).Name;
+
+    public override KeyType? TypeOf(Key key) => Reading(key).Type;
+
+    public override long DeadlineOf(Key key) => Reading(key).Deadline;
+
+    public override long Count(Key key, KeyType type) => Reading(key).Count(type);
+
+    public override long CountOf(Key key, RecordKind kind) => Reading(key).CountOf(kind);
+
+    public override bool TryGet(Key key, RecordKind kind, ReadOnlySpan<byte> element, out ElementValue value)
+    {
+        StagedRecord? record = Reading(key).Find(kind, element);
+        value = record is { } found ? found.Value : default;
+        return record is not null;
+    }
+
+    public override IReadOnlyList<CellDot> DotsOf(Key key, RecordKind kind, ReadOnlySpan<byte> element) => Reading(key).DotsOf(kind, element);
+
+    public override bool HasAllUpTo(Key key, Dot dot) => true;
+
+    public override int PagedLength(Key key, RecordKind kind) => Reading(key).PagedLength(kind);
+
+    public override ReadOnlySpan<byte> ReadPart(Key key, RecordKind kind, int offset, int limit) => Reading(key).ReadPart(kind, offset, limit);
+
+    public override ElementCursor Scan(Key key, RecordKind kind, ReadOnlySpan<byte> from, bool reverse) => Reading(key).Scan(kind, from, reverse);
+
+    public override ElementCursor? ScanInserted(Key key, RecordKind kind) => Reading(key).ScanInserted(kind);
+
+    public override ElementCursor ScanFrom(Key key, RecordKind kind, ulong position) => Reading(key).ScanFrom(kind, position);
+
+    public override ElementCursor ScanAt(Key key, RecordKind kind, long index) => Reading(key).ScanAt(kind, index);
+
+    public override ElementCursor? Draw(Key key, RecordKind kind) =>
+        CountOf(key, kind) is > 0 and long count && ScanAt(key, kind, Random.NextInt64(count)) is var walk && walk.MoveNext() ? walk : null;
+
+    public override long RankOf(Key key, RecordKind kind, ReadOnlySpan<byte> element) => Reading(key).RankOf(kind, element);
+
+    public override bool TryStream(Key key, RecordKind kind, ElementRange range, ElementAnswer answer, bool mayFollow) => false;
+
+    public override long HeldBytes(Key key) => live.HeldBytes(SlotOf(key).Live.Key) + (Reading(key) is StagedKey ? ScratchTree.WalkBytes : 0);
+
+    public override long MemoryBytes(Key key) => live.MemoryBytes(Unchanged(key));
+
+    public override long IdleMilliseconds(Key key) => live.IdleMilliseconds(Unchanged(key));
+
+    public override bool Put(Key key, RecordKind kind, ReadOnlySpan<byte> element, ReadOnlySpan<byte> payload, PutOptions options)
+    {
+        // A value is replaced without being read.
+        bool isSingle = kind == _area.Types.Single?.Kind;
+        StagedKey staged = Writing(key, changesElements: !isSingle);
+        StagedRow old = options.IsNew || (isSingle && kind.Merge is null) ? default : staged.Read(kind, element);
+        bool isNew = isSingle ? staged.Type?.Kind != kind : old.Record is null;
+        long deadline = !options.KeepDeadline ? options.Deadline : isSingle ? staged.Deadline : old.Record?.Deadline ?? Cell.NoDeadline;
+        byte[] merged = kind.Merge is not null && old.Record is { } before ? MergedPayloads.Of(kind, before.Payload.Span, payload) : payload.ToArray();
+        staged.Write(kind, element, old, new StagedRecord(merged, Counter: null, deadline, Dot));
+        staged.SetDeadline(isSingle ? deadline : staged.Deadline);
+        return isNew;
+    }
+
+    public override bool NeedsParts(Key key, RecordKind kind, int length) => live.NeedsParts(SlotOf(key).Live.Key, kind, length);
+
+    public override void PutPart(Key key, RecordKind kind, int offset, ReadOnlySpan<byte> part, int length) => Writing(key).WritePart(kind, offset, part);
+
+    public override bool TryPatch(Key key, RecordKind kind, int offset, ReadOnlySpan<byte> bytes, PatchKind meaning) =>
+        Math.Max(PagedLength(key, kind), offset + bytes.Length) > Limits.ValuePartBytes ? throw new NotStageableException() : false;
+
+    public override void Increment(Key key, RecordKind kind, ReadOnlySpan<byte> element, CounterSum amount)
+    {
+        StagedKey staged = Writing(key, changesElements: true);
+        StagedRow old = staged.Read(kind, element);
+        StagedRecord record = old.Record ?? StagedRecord.Empty;
+        staged.Write(kind, element, old, record with { Counter = record.Counter + amount ?? amount });
+    }
+
+    public override bool Amend(Key key, RecordKind kind, ReadOnlySpan<byte> element, ReadOnlySpan<byte> payload)
+    {
+        byte[] amendment = payload.ToArray();
+        return Change(key, kind, element, record => record with { Payload = MergedPayloads.Of(kind, record.Payload.Span, amendment) });
+    }
+
+    public override bool SetElementDeadline(Key key, RecordKind kind, ReadOnlySpan<byte> element, long deadline) =>
+        Change(key, kind, element, record => record with { Deadline = deadline });
+
+    public override bool Remove(Key key, RecordKind kind, ReadOnlySpan<byte> element) =>
+        kind == _area.Types.Single?.Kind ? Delete(key) : Change(key, kind, element, static _ => null);
+
+    /// <remarks>There are no concurrent writes to outlast.</remarks>
+    public override bool RemoveFinally(Key key, RecordKind kind, ReadOnlySpan<byte> element) => Remove(key, kind, element);
+
+    public override void RemoveAt(Key key, RecordKind kind, ElementCursor walk) => Remove(key, kind, walk.Element);
+
+    public override bool Delete(Key key)
+    {
+        bool existed = key.Exists;
+        if (SlotOf(key).Top.Type is not null)
+        {
+            Writing(key).Delete();
+        }
+
+        return existed;
+    }
+
+    public override void SetDeadline(Key key, long deadline) => Writing(key).SetDeadline(deadline);
+
+    public override void Copy(Key source, Key destination)
+    {
+        KeyLayer from = Reading(source);
+        KeyType type = from.Type!;
+        if (from.PagedLength(type.Kind) is > 0 and int length && NeedsParts(destination, type.Kind, length))
+        {
+            StagedWrites.CopyParts(from, destination, type.Kind, length);
+        }
+        else if (type.IsSingle)
+        {
+            KeyCopying.CopyRecord(source, from.Find(type.Kind, default)!.Value.Value, destination, type.Kind, default, isSingle: true);
+        }
+        else
+        {
+            foreach (RecordKind kind in type.Kinds)
+            {
+                for (ElementCursor walk = from.ScanInserted(kind) ?? from.Scan(kind, default, reverse: false); walk.MoveNext();)
+                {
+                    KeyCopying.CopyRecord(source, walk.Value, destination, kind, walk.Element, isSingle: false);
+                }
+            }
+        }
+
+        SetDeadline(destination, from.Deadline);
+    }
+
+    public override void Memoize(Key key, RecordKind kind, int at, ReadOnlySpan<byte> derived)
+    {
+    }
+
+    /// <summary>The slices leave a key as just used.</summary>
+    public override void Touch(Key key, long idleMilliseconds = 0)
+    {
+    }
+
+    public override int? FrequencyOf(Key key) => throw new NotStageableException();
+
+    public override ulong ScanKeys(ulong cursor, long count, KeyVisitor visit) => throw new NotStageableException();
+
+    public override byte[]? RandomKey() => throw new NotStageableException();
+
+    public override void FlushAll() => throw new NotStageableException();
+
+    public override void SwapDatabases(int first, int second) => throw new NotStageableException();
+
+    public override KeyWatch? Watch(Key key) => throw new NotStageableException();
+
+    protected override long RangeTombstoneThreshold(Key key, RecordKind kind) => RangeElementsMin;
+
+    protected override void WriteRangeTombstone(Key key, RecordKind kind, ReadOnlySpan<byte> first, ReadOnlySpan<byte> last, long count)
+    {
+        for (ElementCursor walk = key.Scan(kind, first); count-- > 0 && walk.MoveNext();)
+        {
+            Remove(key, kind.Indexed ?? kind, walk.Element[(kind.Indexed?.Index!.NameOffset ?? 0)..]);
+        }
+    }
+
+    /// <summary>Ends the current step's layers: keeps their writes for the step around it, or drops them.</summary>
+    protected void EndLayers(StagedStep? outer)
+    {
+        foreach (Slot slot in Step.Written.Cast<Slot>())
+        {
+            var staged = (StagedKey)slot.Top;
+            if (outer is null)
+            {
+                slot.Top = staged.Below;
+                staged.Discard();
+                continue;
+            }
+
+            staged.DeleteIfEmpty();
+            if (staged.Below is not StagedKey below || below.Depth < outer.Depth)
+            {
+                outer.Written.Add(slot);
+            }
+
+            slot.Top = staged.Commit();
+        }
+
+        Step.Written.Clear();
+    }
+
+    /// <summary>Writes the result of the transaction to the redo file.</summary>
+    protected void WriteRedo()
+    {
+        live.ExpectKeys(Step.Written.Count);
+        int created = 0;
+        foreach (Slot slot in Step.Written.Cast<Slot>())
+        {
+            StagedWrites.Write((StagedKey)slot.Top, slot.Live.Key);
+            if (slot is { Live.Type: null, Top.Type: not null })
+            {
+                live.Notices.AddNew(created++, slot.Name);
+            }
+        }
+    }
+
+    private static Slot SlotOf(Key key) => (Slot)key.Handle;
+
+    private static Key Unchanged(Key key) => SlotOf(key).Top is LiveKey unchanged ? unchanged.Key : throw new NotStageableException();
+
+    private KeyLayer Reading(Key key) => SlotOf(key).Top is StagedKey staged && Step.HidesOwnWrites && staged.Depth == Step.Depth ? staged.Below : SlotOf(key).Top;
+
+    private StagedKey Writing(Key key, bool changesElements = false)
+    {
+        Slot slot = SlotOf(key);
+        if (slot.Top is not StagedKey staged || staged.Depth < Step.Depth)
+        {
+            slot.Top = staged = new StagedKey(_area, slot.Top, Step.Depth);
+            Step.Written.Add(slot);
+        }
+
+        if (changesElements)
+        {
+            staged.DetachFromExpiringElements();
+        }
+
+        return staged;
+    }
+
+    private bool Change(Key key, RecordKind kind, ReadOnlySpan<byte> element, Func<StagedRecord, StagedRecord?> change)
+    {
+        StagedKey staged = Writing(key, changesElements: true);
+        if (staged.Read(kind, element) is not { Record: { } record } old)
+        {
+            return false;
+        }
+
+        StagedRecord? changed = change(record);
+        staged.Write(kind, element, old, changed);
+        if (changed is null && !Step.HidesOwnWrites)
+        {
+            staged.DeleteIfEmpty();
+        }
+
+        return true;
+    }
+
+    private sealed class Slot(byte[] name, LiveKey live) : KeyHandle
+    {
+        public byte[] Name => name;
+
+        public LiveKey Live => live;
+
+        public KeyLayer Top { get; set; } = live;
+    }
+}

@@ -1,0 +1,62 @@
+using Marekvs.Abstractions.Crdt;
+using Marekvs.Abstractions.Records;
+
+namespace Marekvs.Storage.Engine.Redo;
+
+/// <summary>An element or index entry, as a <see cref="StagedKey"/> has left it.</summary>
+/// <param name="IsBelow">Whether the layer below has one of that name.</param>
+/// <param name="Record">Null if it is removed.</param>
+internal readonly record struct StagedRow(bool IsBelow, StagedRecord? Record)
+{
+    /// <summary>What it adds to the count and the ranks of the layer below.</summary>
+    public int Weight => (Record is null ? 0 : 1) - (IsBelow ? 1 : 0);
+
+    public static StagedRow Decode(ReadOnlyMemory<byte> bytes)
+    {
+        var reader = new RecordReader(bytes.Span);
+        bool isBelow = reader.ReadByte() != 0;
+        if (reader.Remaining == 0)
+        {
+            return new StagedRow(isBelow, Record: null);
+        }
+
+        (long created, long deadline) = ((long)reader.ReadVarint(), Cell.NoDeadline - (long)reader.ReadVarint());
+        var dot = new Dot(new Stamp((ulong)reader.ReadVarint()), new Origin((uint)reader.ReadVarint()));
+        CounterSum? counter = reader.ReadByte() == 0 ? null : CounterSum.Read(ref reader);
+        return new StagedRow(isBelow, new StagedRecord(bytes[reader.Position..], counter, deadline, dot, created));
+    }
+
+    public void Encode(RecordWriter writer)
+    {
+        writer.Clear();
+        writer.WriteByte(IsBelow ? (byte)1 : (byte)0);
+        if (Record is not { } record)
+        {
+            return;
+        }
+
+        writer.WriteVarint((ulong)record.Created);
+        writer.WriteVarint((ulong)(Cell.NoDeadline - record.Deadline));
+        writer.WriteVarint(record.Dot.Stamp.Value);
+        writer.WriteVarint(record.Dot.Origin.Value);
+        writer.WriteByte(record.Counter is null ? (byte)0 : (byte)1);
+        record.Counter?.Write(writer);
+        writer.WriteBytes(record.Payload.Span);
+    }
+}
+
+/// <summary>An <see cref="ElementValue"/> that can be kept.</summary>
+/// <param name="Payload">The visible payload.</param>
+/// <param name="Counter">The sum of its increments, if it has any.</param>
+/// <param name="Deadline">Its own deadline.</param>
+/// <param name="Dot">The visible write.</param>
+/// <param name="Created">Its place among the elements that the transaction has created; 0 if the layer below has created it.</param>
+internal readonly record struct StagedRecord(ReadOnlyMemory<byte> Payload, CounterSum? Counter, long Deadline, Dot Dot, long Created = 0)
+{
+    public static StagedRecord Empty { get; } = new(default, Counter: null, Cell.NoDeadline, default);
+
+    public ElementValue Value => new(Payload.Span, Counter is not null, Counter ?? default, Deadline, Dot);
+
+    public static StagedRecord Of(in ElementValue value) =>
+        new(value.Payload.ToArray(), value.HasCounter ? value.CounterWorth : null, value.Deadline, value.Dot);
+}

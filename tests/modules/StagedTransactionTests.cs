@@ -1,0 +1,274 @@
+using Marekvs.Abstractions.Commands;
+using Marekvs.Abstractions.Modules;
+using Marekvs.Abstractions.Records;
+using Marekvs.Modules.Tests.Arrays;
+using Marekvs.Modules.Tests.Streams;
+using Marekvs.Testing;
+using static Marekvs.Modules.Tests.Keys.SlicedCopyTests;
+
+namespace Marekvs.Modules.Tests;
+
+/// <summary>A transaction or script that runs in slices does what it does in memory.</summary>
+[TestClass]
+public sealed class StagedTransactionTests
+{
+    private static readonly RunnerSettings Small = new(MemoryMax: 1024 * 1024, ResidentElementsMax: 16) { LargeKeyRecords = 64 };
+    private static readonly RunnerSettings Stepped = Small with { RunsInline = true };
+
+    /// <summary>Their replies depend on the order of sets, on chance, or on how a key is stored.</summary>
+    private static readonly string[] Varying = ["KEYS", "SCAN", "SPOP", "SRANDMEMBER", "HRANDFIELD", "ZRANDMEMBER", "OBJECT", "MEMORY"];
+
+    /// <summary>Patterns of commands, and what reads the result.</summary>
+    private static readonly Dictionary<string, (string[] Patterns, string Read)> Families = new()
+    {
+        ["json"] = (
+        [
+            "JSON.SET (a|b) ($|$|$.x|$.x[1]|$..y|$.z) (1|[1,2,[3]]|{\"x\":[1,{\"y\":2},3],\"y\":\"s\"}|{})", "JSON.(DEL|CLEAR|TOGGLE|GET|OBJKEYS|ARRLEN) (a|b) ($|$.x|$.x[0]|$..y)",
+            "JSON.(ARRAPPEND|NUMINCRBY|MERGE) (a|b) ($|$.x|$..*) (1|2|null)", "JSON.ARRINSERT a $.x (0|1) 7 8", "JSON.ARRTRIM a $.x 1 (1|3)", "JSON.ARRPOP a $.x",
+            "(COPY|RENAME) (a b|b a)", "PEXPIRE (a|b) #000",
+        ], "JSON.GET"),
+        ["series"] = (
+        [
+            "TS.CREATE (a|b)", "TS.ADD (a|a|b) (#|%) # (|ON_DUPLICATE SUM)", "TS.CREATERULE a b AGGREGATION (sum|max) 5", "TS.DELETERULE a b", "TS.DEL (a|b) % %",
+            "TS.(RANGE|REVRANGE) (a|b) - +", "TS.MADD a # 1 b # 2", "(RENAME (a b|b a)|DEL (a|b)|TS.GET a|TS.GET b|TS.GET b)",
+        ], "DUMP"),
+        ["sketches"] = (
+        [
+            "(BF.ADD|BF.EXISTS|CF.ADD|CF.DEL|CF.COUNT|PFADD|TOPK.ADD|TDIGEST.ADD) (a|b) %", "(CMS.INITBYDIM (a|b) 20 3|TOPK.RESERVE (a|b) 3 8 3 1|TDIGEST.CREATE (a|b))",
+            "CMS.INCRBY (a|b) % #", "CMS.MERGE a 2 a b", "PFMERGE (a b|b a)", "PFCOUNT a b", "(COPY (a b|b a) REPLACE|DEL (a|b))",
+        ], "DUMP"),
+        ["large"] = (
+        [
+            "(SADD (s|t)|SREM (s|t)|RPUSH l|LPUSH l|LREM l 0|ZREM z|HDEL h) (%|7|150)", "(ZADD z|ZINCRBY z|HSET h|HINCRBY h) (%|7) (%|7|150)", "HEXPIRE h #0 FIELDS 1 (7|%)",
+            "(SUNIONSTORE|SINTERSTORE|SDIFFSTORE) (s|t|d) (s|t) (s|t|d)", "ZUNIONSTORE (z|d) 2 z (s|d)", "ZRANGESTORE (z|d) z 3 -3", "SORT (l|s) STORE (l|d)",
+            "(LTRIM l|ZREMRANGEBYRANK z) (20 -2|3 40)", "(LRANGE l|ZRANGE z|ZREVRANGE z|ZRANGE d) (% %|-3 -1)", "(ZRANK z|LINDEX l|LPOS l|HGET h) (%|7|150)", "LSET l % #",
+            "(COPY|RENAME) (s|l|z|h|x) d", "(EXPIRE (s|l|z|h|x|d) (#00|5000)|PERSIST (s|l|z))", "(XTRIM x MAXLEN (#|100) (|DELREF)|XADD x * f v|XRANGE x - + COUNT 2|XACK x g 1-%)",
+        ], "TYPE"),
+    };
+
+    public static IEnumerable<(string Family, int Seed)> Runs =>
+        from family in Families.Keys.Concat(["core", "streams", "arrays"])
+        from seed in Enumerable.Range(1, TestSize.Of(2, whenLong: 40))
+        select (family, seed);
+
+    [TestMethod]
+    [DynamicData(nameof(Runs))]
+    public async Task RandomTransactions_InSlices_MatchThoseInMemory(string family, int seed)
+    {
+        await using KeyspaceRunner plain = Open(new RunnerSettings());
+        await using KeyspaceRunner sliced = Open(Small);
+        var random = new Random(seed);
+        Func<string[]> next = family switch
+        {
+            "core" => new RandomCommands(random).Next,
+            "streams" => new RandomStreamCommands(random).Next,
+            "arrays" => new RandomArrayCommands(random, slots: 12).Next,
+
+            // PFCOUNT of one key caches its result in the value, but not in slices.
+            _ => new CommandDraws(random, Families[family].Patterns) { Unspoiled = ["PFCOUNT"] }.Next,
+        };
+        bool isUsable(string[] command) =>
+            !Varying.Contains(command[0]) && plain.Modules.Find(command) is { } spec && spec.Accepts(command.Length) && !spec.Has(CommandFlags.NoScript);
+        (int rounds, int staged) = (family == "large" ? 25 : 120, 0);
+        for (int round = 0; round < rounds; round++)
+        {
+            string[][] commands = [.. Enumerable.Range(0, 40).Select(_ => next()).Where(isUsable).Take(random.Next(1, 14))];
+            string[][] transaction = round % 3 > 0 ? commands : [AsScript(commands)];
+            string about = $"round {round}: {string.Join("; ", commands.Select(static command => string.Join(' ', command)))}";
+            foreach (KeyspaceRunner node in (KeyspaceRunner[])[plain, sliced])
+            {
+                Fill(node, "SADD s #; SADD t #5; RPUSH l #; ZADD z # #; HSET h # #; XADD x 1-# f v", family == "large" && round % 5 == 0 ? 700 : 0);
+                node.Advance(7);
+                node.TakeEvents();
+            }
+
+            await (round % 4 == 0 ? sliced.Keyspace.ReloadAsync() : Task.CompletedTask);
+            string expected = plain.Connection.RunTransaction([["TOUCH", "none"], .. transaction]);
+            string actual = sliced.Connection.RunTransaction([["SLICES", "none"], .. transaction]);
+
+            staged += actual.Split("\r\n")[1] == ":1" ? 1 : 0;
+            Assert.AreEqual(expected.Split("\r\n", 3)[2], actual.Split("\r\n", 3)[2], about);
+            Assert.AreEqual(EventsOf(plain), EventsOf(sliced), about);
+            Assert.IsNull(ListingOf(plain).FindDifference(ListingOf(sliced)), about);
+            foreach (string key in Families.ContainsKey(family) ? ["a", "b"] : (string[])[])
+            {
+                Assert.AreEqual(plain.Run($"{Families[family].Read} {key}"), sliced.Run($"{Families[family].Read} {key}"), about);
+            }
+        }
+
+        Assert.IsGreaterThan(rounds * 3 / 4, staged);
+        await sliced.CrashAsync();
+        AssertSameData(plain, sliced);
+    }
+
+    [TestMethod]
+    [DataRow("SUNIONSTORE tmp a a; SADD tmp x; RENAME tmp b; EXPIRE b 50; INCR n; SREM a m1")]
+    [DataRow("COPY a b; HINCRBY h c 1; HINCRBY h new 1; HDEL h f1; ZINCRBY z 1 m1; ZINCRBY z 1 new; LSET l 3 x; LPOP l; RPUSH l y")]
+    public async Task Crash_AfterAnySlice_IsRolledForward(string commands)
+    {
+        const string Data = "SADD a m#; INCR n; HSET h f# #; HINCRBY h c 1; ZINCRBY z # m#; RPUSH l #";
+        await using KeyspaceRunner plain = Open(new RunnerSettings());
+        Fill(plain, Data, 600);
+        Fill(plain, commands, 1);
+        bool hasEnded = false;
+        for (int slices = 0; !hasEnded; slices += 1 + (slices / 2))
+        {
+            await using KeyspaceRunner node = Open(Stepped);
+            Fill(node, Data, 600);
+            hasEnded = StartUntilCommitted(node, commands, slices).Reply is not null;
+            await (slices % 2 == 0 ? node.Keyspace.CheckpointAsync() : Task.CompletedTask);
+            await node.CrashAsync();
+            await FinishAsync(node, Start(node, "EXISTS a b n h z l"));
+            AssertSameData(plain, node);
+        }
+    }
+
+    /// <summary>The transaction takes effect at its commit, whatever expires before its last slice.</summary>
+    [TestMethod]
+    [DataRow("SADD k m#; EXPIRE k 50", "PERSIST k")]
+    [DataRow("SET k v EX 50", "EXPIRE k 90")]
+    [DataRow("SADD k m#; EXPIRE k 50", "SADD k new")]
+    [DataRow("SADD k m#", "SREM k m1; EXPIRE k 50")]
+    [DataRow("HSET k f# v; HEXPIRE k 50 FIELDS 1 f#", "HPERSIST k FIELDS 1 f1; HEXPIRE k 90 FIELDS 1 f2")]
+    public async Task Deadline_ThatPassesBetweenSlices_ActsAfterTheTransaction(string fill, string commands)
+    {
+        await using KeyspaceRunner plain = Open(new RunnerSettings());
+        await using KeyspaceRunner node = Open(Stepped);
+        Fill(plain, $"SADD a m#; {fill}", 600);
+        Fill(node, $"SADD a m#; {fill}", 600);
+        Fill(plain, $"COPY a b; {commands}", 1);
+        SteppedClient client = StartUntilCommitted(node, $"COPY a b; {commands}", slices: 0);
+        plain.Advance(60_000);
+        node.Advance(60_000);
+
+        await FinishAsync(node, client);
+        AssertSameData(plain, node);
+    }
+
+    [TestMethod]
+    public async Task OtherClients_WaitForTheWrittenKeys_AndForNoOthers()
+    {
+        await using KeyspaceRunner node = Open(Stepped);
+        Fill(node, "SADD a m#; SET n 1");
+        SteppedClient transaction = StartUntilCommitted(node, "INCR n; COPY a b; INCR n", slices: 1);
+
+        SteppedClient reader = Start(node, "GET n");
+        Assert.IsNull(reader.Reply);
+        Assert.AreEqual(":1\r\n", Start(node, "SADD a later").Reply);
+
+        await FinishAsync(node, transaction);
+        Assert.AreEqual(Resp.Bulk("3"), await FinishAsync(node, reader));
+        Assert.AreEqual(":100\r\n", node.Run("SCARD b"));
+    }
+
+    [TestMethod]
+    public async Task ConcurrentTransactions_AndSlicedCommands_LoseNoUpdate()
+    {
+        await using KeyspaceRunner node = Open(Small);
+        Fill(node, "SADD a m#");
+        string script = "redis.call('SLICES', 'none') local n = redis.call('SCARD', 'a') redis.call('SADD', 'a', 'n' .. n) redis.call('SET', 'n', (redis.call('GET', 'n') or 0) + 1)";
+        string[][] commands = [["EVAL", script, "0"], ["EVAL", script, "0"], ["INCR", "n"], ["SUNIONSTORE", "a", "a"], ["COPY", "a", "b", "REPLACE"]];
+
+        await Task.WhenAll(commands.Select(command => (Client: node.Connect(), Command: command)).ToArray().Select(one => Task.Run(async () =>
+        {
+            for (int i = 0; i < 20; i++)
+            {
+                Assert.DoesNotStartWith("-", await one.Client.StartArguments(one.Command));
+            }
+        })));
+
+        Assert.AreEqual(Resp.Bulk("60"), node.Run("GET n"));
+        Assert.AreEqual(":140\r\n", node.Run("SCARD a"));
+    }
+
+    [TestMethod]
+    public async Task LongValues_AreWrittenAndRenamedInParts()
+    {
+        await using KeyspaceRunner plain = Open(new RunnerSettings());
+        await using KeyspaceRunner node = Open(Small);
+        string[][] commands = Split("BITOP NOT b a; BITCOUNT b; RENAME b c; COPY c d; GETRANGE d 69998 70003; STRLEN c; EXPIRE a 90; GET d");
+        Fill(plain, "SETRANGE a #0000 text; EXPIRE a 50", 30);
+        Fill(node, "SETRANGE a #0000 text; EXPIRE a 50", 30);
+        long entries = node.Keyspace.Statistics.JournalEntries;
+
+        Assert.AreEqual(plain.Connection.RunTransaction(commands), node.Connection.RunTransaction(commands));
+
+        Assert.IsGreaterThan(entries + 3, node.Keyspace.Statistics.JournalEntries);
+        AssertSameData(plain, node);
+    }
+
+    [TestMethod]
+    public async Task TemporaryKey_NeverReachesTheJournal()
+    {
+        await using KeyspaceRunner node = Open(Small);
+        Fill(node, "ZADD a # m#", 2000);
+        long entries = node.Keyspace.Statistics.JournalEntries;
+
+        string reply = node.Connection.RunTransaction(Split("ZUNIONSTORE tmp 2 a a; ZREVRANGE tmp 1 1 WITHSCORES; DEL tmp"));
+
+        Assert.AreEqual($"*3\r\n:2000\r\n*2\r\n{Resp.Bulk("m1998")}{Resp.Bulk("3996")}:1\r\n", reply);
+        Assert.AreEqual(entries, node.Keyspace.Statistics.JournalEntries);
+    }
+
+    [TestMethod]
+    [DataRow("KEYS *", false)]
+    [DataRow("SETBIT bits 9000000 1", false)]
+    [DataRow("GET n", true)]
+    public async Task Transaction_ThatCannotBeStaged_RunsOnceInMemory(string command, bool tracksReads)
+    {
+        await using KeyspaceRunner node = Open(Small);
+        node.Connection.TracksReads = tracksReads;
+        long entries = node.Keyspace.Statistics.JournalEntries;
+
+        Assert.StartsWith("*3\r\n:0\r\n:1\r\n", node.Connection.RunTransaction(Split($"SLICES none; INCR n; {command}")));
+
+        Assert.AreEqual(entries + 1, node.Keyspace.Statistics.JournalEntries);
+        Assert.HasCount(1, node.TakeEvents().Where(static one => one.EndsWith(" n", StringComparison.Ordinal)));
+    }
+
+    private static KeyspaceRunner Open(RunnerSettings settings)
+    {
+        var node = new KeyspaceRunner(settings, new SortedStore(), [.. ModuleSet.Create(new Microsoft.Extensions.Time.Testing.FakeTimeProvider()), new SlicesModule()]);
+        node.Keyspace.EnabledEvents |= KeyspaceEvents.Subkeys | KeyspaceEvents.Overwritten | KeyspaceEvents.TypeChanged;
+        return node;
+    }
+
+    private static string[][] Split(string commands) => [.. commands.Split("; ").Select(static line => line.Split(' '))];
+
+    /// <summary>Each command's arguments follow their number.</summary>
+    private static string[] AsScript(string[][] commands) =>
+    [
+        "EVAL", "local all, i = {}, 1 while ARGV[i] do all[#all + 1] = {redis.pcall(unpack(ARGV, i + 1, i + ARGV[i]))} i = i + ARGV[i] + 1 end return all", "0",
+        .. commands.SelectMany(static command => command.Prepend($"{command.Length}")),
+    ];
+
+    private static DataListing ListingOf(KeyspaceRunner node) => new(args => node.Connection.RunArguments(args));
+
+    /// <summary>Expiry is reported by whichever call meets it.</summary>
+    private static string EventsOf(KeyspaceRunner node) => string.Join('\n', node.TakeEvents().Where(static one => !one.Contains("expired ", StringComparison.Ordinal)));
+
+    private static SteppedClient StartUntilCommitted(KeyspaceRunner node, string commands, int slices)
+    {
+        SteppedClient client = Start(node, string.Join(' ', AsScript(Split($"SLICES none; {commands}")).Select(static word => $"\"{word}\"")));
+        while (Directory.GetFiles(node.JournalDirectory, "*.redo").Length == 0)
+        {
+            Assert.IsTrue(client.TryStep(), commands);
+        }
+
+        while (slices-- > 0 && client.TryStep())
+        {
+        }
+
+        return client;
+    }
+
+    /// <summary><c>SLICES key</c> asks for slices, and answers whether it got them.</summary>
+    private sealed class SlicesModule : IModule
+    {
+        public string Name => "slices";
+
+        public void Register(IModuleRegistry registry) => registry.AddCommands("slices", new CommandSpec(
+            "SLICES", 2, CommandFlags.Write, KeySpec.One,
+            static (in CommandCall call) => call.Keyspace.TryRunInSlices() ? Reply.None : Reply.Integer(call.Keyspace.IsSliced ? 1 : 0)));
+    }
+}
