@@ -102,6 +102,7 @@ internal static class StreamRecords
         "stream", order: 6, isSingle: false, static _ => "stream",
         Head, Entry, Group, Cursor, Consumer, Pending, Window, Receipt)
     {
+        CanBeStaged = true,
         Events = KeyspaceEvents.Stream,
         Propagate = StreamPropagation.Write,
         Rdb = new RdbForm(

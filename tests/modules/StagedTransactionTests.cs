@@ -27,14 +27,9 @@ public sealed class StagedTransactionTests
             "JSON.(ARRAPPEND|NUMINCRBY|MERGE) (a|b) ($|$.x|$..*) (1|2|null)", "JSON.ARRINSERT a $.x (0|1) 7 8", "JSON.ARRTRIM a $.x 1 (1|3)", "JSON.ARRPOP a $.x",
             "(COPY|RENAME) (a b|b a)", "PEXPIRE (a|b) #000",
         ], "JSON.GET"),
-        ["series"] = (
-        [
-            "TS.CREATE (a|b)", "TS.ADD (a|a|b) (#|%) # (|ON_DUPLICATE SUM)", "TS.CREATERULE a b AGGREGATION (sum|max) 5", "TS.DELETERULE a b", "TS.DEL (a|b) % %",
-            "TS.(RANGE|REVRANGE) (a|b) - +", "TS.MADD a # 1 b # 2", "(RENAME (a b|b a)|DEL (a|b)|TS.GET a|TS.GET b|TS.GET b)",
-        ], "DUMP"),
         ["sketches"] = (
         [
-            "(BF.ADD|BF.EXISTS|CF.ADD|CF.DEL|CF.COUNT|PFADD|TOPK.ADD|TDIGEST.ADD) (a|b) %", "(CMS.INITBYDIM (a|b) 20 3|TOPK.RESERVE (a|b) 3 8 3 1|TDIGEST.CREATE (a|b))",
+            "(BF.ADD|BF.EXISTS|CF.ADD|CF.DEL|CF.COUNT|PFADD|TDIGEST.ADD) (a|b) %", "(CMS.INITBYDIM (a|b) 20 3|TDIGEST.CREATE (a|b))",
             "CMS.INCRBY (a|b) % #", "CMS.MERGE a 2 a b", "PFMERGE (a b|b a)", "PFCOUNT a b", "(COPY (a b|b a) REPLACE|DEL (a|b))",
         ], "DUMP"),
         ["large"] = (
@@ -213,6 +208,7 @@ public sealed class StagedTransactionTests
     [TestMethod]
     [DataRow("KEYS *", false)]
     [DataRow("SETBIT bits 9000000 1", false)]
+    [DataRow("TS.ADD series 1 1", false)]
     [DataRow("GET n", true)]
     public async Task Transaction_ThatCannotBeStaged_RunsOnceInMemory(string command, bool tracksReads)
     {

@@ -49,9 +49,9 @@ internal sealed class CallExpiry(
     /// </summary>
     public void TellMoment()
     {
-        if (call.IsOfMaster)
+        if (call.IsOfMaster || call.Dot.Stamp.UnixMilliseconds > call.Now)
         {
-            // It also gives deadlines that have passed.
+            // The deadlines that the call gives may lie before its timestamp too.
             foreach (KeyEntry entry in call.Effects.Touched)
             {
                 _nextDeadline = Math.Min(_nextDeadline, entry.Attention);

@@ -48,7 +48,7 @@ internal sealed class LiveKey : KeyLayer
     public LiveKey(SlicedCall call, byte[] stored)
     {
         (_call, _stored, _handle) = (call, stored, call.ReserveAndOpen(stored).Handle);
-        (Type, Deadline) = (Key.Type, Key.Deadline);
+        (Type, Deadline) = (NotStageableException.Check(Key.Type), Key.Deadline);
     }
 
     /// <summary>Writes to it go to the redo file.</summary>

@@ -133,7 +133,7 @@ internal sealed class StagedKey : KeyLayer
     /// <summary>Writes or removes an element and its index entry. A single record replaces the key's content, but not its deadline.</summary>
     public void Write(RecordKind kind, ReadOnlySpan<byte> element, StagedRow old, StagedRecord? record)
     {
-        KeyType type = _area.Types.TypeOf(kind.Tag)!;
+        KeyType type = _area.TypeOf(kind);
         if (type.IsSingle)
         {
             long deadline = Deadline;
@@ -162,7 +162,7 @@ internal sealed class StagedKey : KeyLayer
         if (offset == 0)
         {
             Delete();
-            (Type, _parts) = (_area.Types.TypeOf(kind.Tag), _area.CreateFile());
+            (Type, _parts) = (_area.TypeOf(kind), _area.CreateFile());
         }
 
         _parts!.Position = offset;

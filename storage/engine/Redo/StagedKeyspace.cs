@@ -7,9 +7,6 @@ using Marekvs.Storage.Engine.Resident;
 
 namespace Marekvs.Storage.Engine.Redo;
 
-/// <summary>A command needs something that cannot be staged. Its transaction runs in memory instead.</summary>
-internal sealed class NotStageableException : Exception;
-
 /// <summary>The keys as the commands of a staged transaction read and write them. <see cref="StagedCall"/> runs those commands.</summary>
 /// <param name="live">Reads the keyspace, and gets the final writes.</param>
 internal abstract class StagedKeyspace(SlicedCall live) : KeyspaceCall
@@ -128,7 +125,7 @@ internal abstract class StagedKeyspace(SlicedCall live) : KeyspaceCall
     public override bool Put(Key key, RecordKind kind, ReadOnlySpan<byte> element, ReadOnlySpan<byte> payload, PutOptions options)
     {
         // A value is replaced without being read.
-        bool isSingle = kind == _area.Types.Single?.Kind;
+        bool isSingle = _area.IsSingle(kind);
         StagedKey staged = Writing(key, changesElements: !isSingle);
         StagedRow old = options.IsNew || (isSingle && kind.Merge is null) ? default : staged.Read(kind, element);
         bool isNew = isSingle ? staged.Type?.Kind != kind : old.Record is null;
@@ -164,7 +161,7 @@ internal abstract class StagedKeyspace(SlicedCall live) : KeyspaceCall
         Change(key, kind, element, record => record with { Deadline = deadline });
 
     public override bool Remove(Key key, RecordKind kind, ReadOnlySpan<byte> element) =>
-        kind == _area.Types.Single?.Kind ? Delete(key) : Change(key, kind, element, static _ => null);
+        _area.IsSingle(kind) ? Delete(key) : Change(key, kind, element, static _ => null);
 
     /// <remarks>There are no concurrent writes to outlast.</remarks>
     public override bool RemoveFinally(Key key, RecordKind kind, ReadOnlySpan<byte> element) => Remove(key, kind, element);

@@ -14,9 +14,12 @@ internal sealed class StagingArea(KeyspaceCall call, KeyTypeCatalog types)
     private readonly RecordWriter _row = new();
     private long _lastElement;
 
-    public KeyTypeCatalog Types => types;
-
     public ScratchNodes Nodes { get; } = new(call.WorkingBytes, call.CreateScratchFile);
+
+    public bool IsSingle(RecordKind kind) => kind == types.Single?.Kind;
+
+    /// <summary>The type of a key that is given a record of some kind.</summary>
+    public KeyType TypeOf(RecordKind kind) => NotStageableException.Check(types.TypeOf(kind.Tag))!;
 
     public Stream CreateFile() => call.CreateScratchFile();
 

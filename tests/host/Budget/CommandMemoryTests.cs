@@ -28,8 +28,8 @@ public sealed class CommandMemoryTests
     /// <summary>The cases that exceed the bound, each with its datasets. docs/sizing.md lists them for users.</summary>
     private static readonly Dictionary<string, string> KnownOffenders = new()
     {
-        // A script or transaction holds all that it changes.
-        ["EVAL \"return redis.call('SUNIONSTORE', 'new', 'set')\" 0"] = "large",
+        // In a cluster, a script or transaction holds all that it changes.
+        ["EVAL \"return redis.call('SUNIONSTORE', 'whole', 'set')\" 0"] = "large",
     };
 
     /// <summary>Commands and containers that never look at stored data. SHUTDOWN writes what SAVE does, and leaves no node to measure.</summary>
@@ -120,7 +120,7 @@ public sealed class CommandMemoryTests
             if (!one.Polls)
             {
                 await node.UnloadAsync();
-                memory.Start(bound = node.IsWrite(command) ? WriteBound : ReadBound);
+                memory.Start(bound = node.IsWrite(command) || section.Options.Contains("writes") ? WriteBound : ReadBound);
             }
 
             string reply = "";

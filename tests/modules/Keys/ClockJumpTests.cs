@@ -128,6 +128,24 @@ public sealed class ClockJumpTests : IAsyncDisposable
         Assert.AreEqual(Ok, _runner.Run("SET lock b NX PX 3000"));
     }
 
+    [TestMethod]
+    [DataRow("HSETEX h PX 3000 FIELDS 2 f 1 g 1", 2)]
+    [DataRow("COPY old h", 3)]
+    [DataRow("RENAME old h", 3)]
+    [DataRow("HSETEX h PX 3000 FIELDS 1 f 1; HSET h x 1", 2)]
+    [DataRow("HSET h f 1; PEXPIRE h 3000; HSET h x 1", 2)]
+    public async Task StampsAhead_NewFieldsWithDeadlines_SurviveACrash(string commands, int fields)
+    {
+        _runner.Run("HSETEX old PX 3000 FIELDS 2 f 1 g 1");
+        _runner.Run("HSET old x 1");
+        Lead();
+        _runner.Connection.RunTransaction(commands.Split("; ").Select(static line => line.Split(' ')));
+
+        await _runner.CrashAsync();
+
+        Assert.AreEqual(Resp.Integer(fields), _runner.Run("HLEN h"));
+    }
+
     /// <summary>What was written while stamps were beyond deadlines is taken in again as it was.</summary>
     [TestMethod]
     public async Task StampsAhead_CrashLosesNothingAndKeepsDeadlines()
