@@ -142,8 +142,8 @@ public abstract class KeyspaceCall
     /// reads, and a delete spares what they write after it, so delete a destination before reading the sources. After a crash the
     /// file is applied again, so increment only an element that the command has put or removed. Its scratch files are deleted
     /// when the handler returns.</remarks>
-    /// <returns>True if the handler must return at once; its reply is ignored. False in a transaction, in a script, and in the
-    /// sliced run itself.</returns>
+    /// <returns>True if the handler must return at once; its reply is ignored. False in the sliced run itself, and in a
+    /// transaction or script that has to run in memory.</returns>
     public virtual bool TryRunInSlices() => false;
 
     /// <summary>Makes this sliced run only a preparation: once its writes are applied, its reply is discarded, and the command runs again as

@@ -134,6 +134,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         ];
         _changes = new ChangeCommit(_data, _notifications);
         _data.Moves.HasReplicas = () => _changes.Propagate is not null;
+        _data.HasFollowers = () => options.IsArchived || _data.Moves.HasReplicas();
         var expiry = new Expiry(_context, _changes);
         var commit = new CallCommit(_data, _context, journal, _changes, expiry, options.EntryBytesMax);
         var outside = new OutsideCall(_data, _context, NewRandom, time);

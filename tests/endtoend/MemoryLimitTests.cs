@@ -39,9 +39,10 @@ public sealed class MemoryLimitTests
         Assert.AreEqual(megabytes == peakMax, hasLimit);
         Assert.IsFalse(client.Call("SETRANGE", "huge", $"{120 * Megabyte}", "x").IsError);
         Assert.AreEqual(1, client.Call("COPY", "huge", "copy").Integer);
+        Assert.AreEqual(1, client.Call("EVAL", "return redis.call('COPY', KEYS[1], KEYS[2])", "2", "huge", "staged copy").Integer);
 
-        // A script cannot copy in slices.
-        RespReply reply = client.Call("EVAL", "return redis.call('COPY', KEYS[1], KEYS[2])", "2", "huge", "second copy");
+        // A script that counts the keys cannot run in slices.
+        RespReply reply = client.Call("EVAL", "redis.call('DBSIZE') return redis.call('COPY', KEYS[1], KEYS[2])", "2", "huge", "second copy");
         Assert.AreEqual(hasLimit, reply.IsError, reply.ToString());
     }
 

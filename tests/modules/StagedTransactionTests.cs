@@ -1,9 +1,13 @@
+using System.Text;
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Modules;
 using Marekvs.Abstractions.Records;
+using Marekvs.Abstractions.Resp;
 using Marekvs.Modules.Tests.Arrays;
 using Marekvs.Modules.Tests.Streams;
+using Marekvs.Storage.Engine;
 using Marekvs.Testing;
+using Microsoft.Extensions.Time.Testing;
 using static Marekvs.Modules.Tests.Keys.SlicedCopyTests;
 
 namespace Marekvs.Modules.Tests;
@@ -206,14 +210,21 @@ public sealed class StagedTransactionTests
     }
 
     [TestMethod]
-    [DataRow("KEYS *", false)]
-    [DataRow("SETBIT bits 9000000 1", false)]
-    [DataRow("TS.ADD series 1 1", false)]
-    [DataRow("GET n", true)]
-    public async Task Transaction_ThatCannotBeStaged_RunsOnceInMemory(string command, bool tracksReads)
+    [DataRow("KEYS *", "")]
+    [DataRow("SETBIT bits 9000000 1", "")]
+    [DataRow("TS.ADD series 1 1", "")]
+    [DataRow("GET n", "tracking")]
+    [DataRow("GET n", "archive")]
+    [DataRow("GET n", "replica")]
+    public async Task Transaction_ThatCannotBeStaged_RunsOnceInMemory(string command, string obstacle)
     {
-        await using KeyspaceRunner node = Open(Small);
-        node.Connection.TracksReads = tracksReads;
+        await using KeyspaceRunner node = Open(Small with { IsArchived = obstacle == "archive" });
+        node.Connection.TracksReads = obstacle == "tracking";
+        if (obstacle == "replica")
+        {
+            node.Keyspace.Export.TakeSnapshot(static () => new ReplicationBacklog(0, default, static () => (1024, 1024)), CancellationToken.None)!.Dispose();
+        }
+
         long entries = node.Keyspace.Statistics.JournalEntries;
 
         Assert.StartsWith("*3\r\n:0\r\n:1\r\n", node.Connection.RunTransaction(Split($"SLICES none; INCR n; {command}")));
@@ -222,9 +233,50 @@ public sealed class StagedTransactionTests
         Assert.HasCount(1, node.TakeEvents().Where(static one => one.EndsWith(" n", StringComparison.Ordinal)));
     }
 
+    [TestMethod]
+    [DataRow("SET watched 1", "*-1\r\n", ":0\r\n")]
+    [DataRow("SET other 1", "*2\r\n:1\r\n:1\r\n", ":1\r\n")]
+    public async Task WatchedKey_ThatChangesBeforeTheSlicedRun_AbortsIt(string meanwhile, string reply, string exists)
+    {
+        await using KeyspaceRunner node = Open(Small);
+        KeyspaceConnection client = node.Connect();
+        var transaction = new Transaction();
+        var watch = new CommandSpec("WATCH", 2, CommandFlags.None, KeySpec.One, (in CommandCall call) =>
+        {
+            transaction.Add(call.Keyspace.Watch(call.Open(call.Args[1]))!);
+            return Reply.None;
+        });
+        node.Keyspace.Execute(watch, CommandLine.ToArgs(CommandLine.ToBytes(["WATCH", "watched"])), client, new RespWriter(), client.Ticket);
+        Array.ForEach(Split("SLICES none; INCR n"), args => transaction.Add(node.Modules.Find(args)!, CommandLine.ToArgs(CommandLine.ToBytes(args))));
+        Assert.AreEqual(ExecuteOutcome.Parked, node.Keyspace.Execute(transaction, client, client.Writer, client.Ticket));
+
+        node.Run(meanwhile);
+        do
+        {
+            await client.Ticket.WhenReady();
+        }
+        while (node.Keyspace.Execute(transaction, client, client.Writer, client.Ticket) == ExecuteOutcome.Parked);
+
+        Assert.AreEqual(reply, Encoding.Latin1.GetString(client.Writer.Written));
+        Assert.AreEqual(exists, node.Run("EXISTS n"));
+    }
+
+    [TestMethod]
+    public async Task NewKeys_AreReportedOnce_AndRewrittenOnesNot()
+    {
+        await using KeyspaceRunner node = Open(Small);
+        Fill(node, "HSET old f v", 1);
+        node.Keyspace.EnabledEvents = KeyspaceEvents.New | KeyspaceEvents.KeyMiss | KeyspaceEvents.Keyevent;
+        node.TakeEvents();
+
+        node.Connection.RunTransaction(Split("SLICES none; HSET old g v; GET new; SADD new a; SADD new b"));
+
+        Assert.AreEqual("n new new\nm keymiss new", EventsOf(node));
+    }
+
     private static KeyspaceRunner Open(RunnerSettings settings)
     {
-        var node = new KeyspaceRunner(settings, new SortedStore(), [.. ModuleSet.Create(new Microsoft.Extensions.Time.Testing.FakeTimeProvider()), new SlicesModule()]);
+        var node = new KeyspaceRunner(settings, new SortedStore(), [.. ModuleSet.Create(new FakeTimeProvider()), new SlicesModule()]);
         node.Keyspace.EnabledEvents |= KeyspaceEvents.Subkeys | KeyspaceEvents.Overwritten | KeyspaceEvents.TypeChanged;
         return node;
     }

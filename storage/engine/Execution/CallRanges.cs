@@ -17,7 +17,7 @@ internal sealed class CallRanges(EngineCall call, KeyspaceData data, CausalConte
 
     /// <summary>The number of elements from which a removal is written as a range tombstone, or else runs in slices.</summary>
     public long ThresholdOf(KeyEntry entry, RecordKind order) => TombstoneThresholdOf(entry, order) ??
-        (call.Slicing == Slicing.Ranges || call is { RunsCommands: true, MayRunInSlices: true } ? data.LargeKeys.TrimElements(entry, data.Memory.BytesMax) : long.MaxValue);
+        (call.Slicing == Slicing.Ranges ? data.LargeKeys.TrimElements(entry, data.Memory.BytesMax) : long.MaxValue);
 
     /// <summary>Removes the elements from one name through another.</summary>
     public void Remove(KeyEntry entry, RecordKind order, ReadOnlySpan<byte> first, ReadOnlySpan<byte> last, long count)

@@ -210,7 +210,7 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
 
     public CallReservations Reservations { get; }
 
-    /// <summary>That of the command, unless it is nested or its handler has asked for slices itself.</summary>
+    /// <summary>That of the command, unless its handler has asked for slices itself. A nested command has at most <see cref="Slicing.Ranges"/>.</summary>
     public Slicing Slicing { get; set; }
 
     public DirectReads Direct { get; }
@@ -391,6 +391,7 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
 
         // What would wait does not: in Redis's words, it behaves as if its timeout had passed.
         CallRetry retry = command.Has(CommandFlags.Blocking) ? CallRetry.TimedOut : CallRetry.None;
+        Slicing = command.Slicing == Slicing.Ranges && MayRunInSlices ? Slicing.Ranges : Slicing.None;
         (Found, found) = (found, Found);
         reply = command.Run(new CommandCall(command, args, this, writer, session, retry));
         (Found, found) = (found, Found);
@@ -484,8 +485,8 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
     }
 
     /// <summary>A transaction or script does only where nobody could see a part of it, and only once.</summary>
-    public bool MayRunInSlices => !_runsCommands ||
-        (IsAlone && _ticket is { IsOfMaster: false, HasRunInSlices: false, HasRoom: not false } && Session is { TracksReads: false } && !_data.Moves.HasReplicas());
+    private bool MayRunInSlices => !_runsCommands ||
+        (IsAlone && _ticket is { IsOfMaster: false, HasRunInSlices: false, HasRoom: not false } && Session is { TracksReads: false } && !_data.HasFollowers());
 
     public override bool HasRunInSlices => !_runsCommands && _ticket is { HasRunInSlices: true };
 
@@ -505,7 +506,7 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
     {
         if (Reservations.WantsSlices && Needs.IsEmpty)
         {
-            (_ticket!.WantsSlices, _ticket.Slicing, _ticket.Seed) = (true, Slicing, (ulong)Random.Next());
+            (_ticket!.WantsSlices, _ticket.Slicing, _ticket.Seed) = (true, _runsCommands ? Slicing.None : Slicing, (ulong)Random.Next());
             RunElsewhere();
         }
     }

@@ -117,6 +117,9 @@ internal sealed class KeyspaceData
     /// <summary>The keys of the commands that run in slices.</summary>
     public KeyReservations Reservations { get; } = new();
 
+    /// <summary>Whether an archive or a Redis replica gets the journal's entries one by one.</summary>
+    public Func<bool> HasFollowers { get; set; } = static () => false;
+
     public HeadMoves Moves { get; } = new();
 
     public LargeKeyLimits LargeKeys { get; init; }
