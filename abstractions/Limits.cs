@@ -53,6 +53,9 @@ public static class Limits
     /// <param name="memoryMax">The memory for data.</param>
     public static long WorkingBytes(long memoryMax) => Math.Clamp(memoryMax / 8, 256 * 1024, 128 * 1024 * 1024);
 
+    /// <summary>The memory that is budgeted for each compaction thread after the first: its file buffers, and the index of its output.</summary>
+    public const int CompactionThreadBytes = 8 * 1024 * 1024;
+
     /// <summary>Deletes that wait for the writes they cover go to disk beyond this much memory, or beyond <see cref="WorkingBytes"/>.</summary>
     public const int PendingDeleteBytesMax = 16 * 1024 * 1024;
 

@@ -10,7 +10,7 @@ internal sealed class BudgetService(NodeMemory memory, LiveSettings live) : IMem
 
     public long ProcessBytes => memory.Budget.TargetBytes;
 
-    public long RuntimeBytes => MemoryBudget.RuntimeBytes;
+    public long RuntimeBytes => MemoryBudget.RuntimeBytes + memory.Budget.ThreadBytes;
 
     public long CacheBytes => memory.Budget.Store.CacheBytes;
 

@@ -5,7 +5,7 @@ namespace Marekvs.Host.Settings;
 /// <summary>
 /// Divides the memory of the process.
 /// <code>
-/// target = runtime + block cache + write buffers + heap
+/// target = runtime + store threads + block cache + write buffers + heap
 /// heap   = keys (with their filter) + checkpoint batches + client and peer buffers + garbage
 /// </code>
 /// The filter and the batches are fractions of <see cref="KeyBytes"/>, and the buffers of <see cref="HeapShareBytes"/>.
@@ -37,13 +37,19 @@ internal sealed record MemoryBudget(long MachineBytes, long LimitBytes, long Giv
         : new(Share(8), Math.Min(Share(7), WriteBufferBytesMax));
 
     /// <summary>The resident set size to stay under; 0 for none. Without a limit, larger store settings add to it.</summary>
-    public long TargetBytes => LimitBytes > 0 || PlannedBytes == 0 ? PlannedBytes : PlannedBytes + Math.Max(0, Store.Bytes - StoreOffer.Bytes);
+    public long TargetBytes => LimitBytes > 0 || PlannedBytes == 0 ? PlannedBytes
+        : PlannedBytes + ThreadBytes + Math.Max(0, Store.Bytes - StoreOffer.Bytes);
+
+    /// <summary>The share of the store's additional threads. Under a limit it comes from the heap, which keeps what the data needs,
+    /// and three quarters at least.</summary>
+    public long ThreadBytes => LimitBytes == 0 ? Store.ThreadBytes
+        : Math.Clamp(Math.Min(LeftForHeap / 4, LeftForHeap - Math.Max(HeapBytesMin, KeyBytes)), 0, Store.ThreadBytes);
 
     /// <summary>The hard limit for the managed heap and packed keys together; 0 for none.</summary>
     public long HeapBytes => LimitBytes == 0 ? 0 : HeapShareBytes;
 
     /// <summary>The heap's share of the target, whether or not it is a hard limit.</summary>
-    public long HeapShareBytes => PlannedBytes == 0 ? MachineBytes : Math.Max(LeftForHeap, PlannedBytes / 3);
+    public long HeapShareBytes => PlannedBytes == 0 ? MachineBytes : Math.Max(LeftForHeap - (LimitBytes > 0 ? ThreadBytes : 0), PlannedBytes / 3);
 
     /// <summary>The allocation between two collections of the youngest generation.</summary>
     public long YoungBytes => Share(16);
@@ -69,6 +75,11 @@ internal sealed record MemoryBudget(long MachineBytes, long LimitBytes, long Giv
                 $"write buffers ({Store.Bytes / Megabyte}mb) and the data in memory ({Math.Max(HeapBytesMin, KeyBytes) / Megabyte}mb); " +
                 "raise it, or lower memory.max or the store's settings"
         : null;
+
+    /// <summary>Why the node may exceed its limit although it starts, or null.</summary>
+    public string? Shortfall => ThreadBytes == Store.ThreadBytes ? null
+        : $"memory.limit leaves {ThreadBytes / Megabyte}mb for the store's additional threads, which need {Store.ThreadBytes / Megabyte}mb; " +
+            "raise it, or lower storage.settings.compactionThreads";
 
     private long PlannedBytes => LimitBytes > 0 ? Math.Max(LimitBytes, LimitBytesMin)
         : GivenKeyBytes > 0 ? Math.Min(GivenKeyBytes, MachineBytes) + OverheadBytes

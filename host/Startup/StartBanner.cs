@@ -43,6 +43,10 @@ internal static class StartBanner
         {
             logger.LogWarning("The container is too small: {Conflict}", conflict);
         }
+        else if (blueprint.Memory.Budget.Shortfall is { } shortfall)
+        {
+            logger.LogWarning("The node may exceed its memory budget: {Shortfall}", shortfall);
+        }
         else if (settings.MemoryMax > MachineMemory.Bytes / 4 * 3)
         {
             logger.LogWarning(

@@ -36,6 +36,7 @@ internal sealed class RocksDbStore : IStore
     private readonly SortedFiles _files;
     private readonly long? _givenCacheBytes;
     private readonly long? _givenBufferBytes;
+    private readonly long _threadBytes;
     private readonly long _processFilesMax = OpenFiles.Max;
     private int _openFilesMax;
     private long _bufferBytes;
@@ -56,6 +57,7 @@ internal sealed class RocksDbStore : IStore
         _logger = context.Logger;
         _givenCacheBytes = RocksDbSettings.Size(context.Settings, "blockCache");
         _givenBufferBytes = RocksDbSettings.Size(context.Settings, "writeBuffer");
+        _threadBytes = (RocksDbSettings.CompactionThreads(context.Settings) - 1L) * Limits.CompactionThreadBytes;
         _bufferBytes = RocksDbSettings.OpeningBufferBytes(context.Settings);
         _wantedBufferBytes = _givenBufferBytes ?? RocksDbSettings.BufferBytes;
         BatchBytes = 2 * _wantedBufferBytes;
@@ -268,7 +270,7 @@ internal sealed class RocksDbStore : IStore
             }
         }
 
-        return new StoreMemory(cache, buffer * RocksDbSettings.WriteBuffersMax);
+        return new StoreMemory(cache, buffer * RocksDbSettings.WriteBuffersMax) { ThreadBytes = _threadBytes };
     }
 
     public void ClearCache()

@@ -209,6 +209,16 @@ public sealed class RocksDbTests : StorageContract<RocksDbProvider>
     }
 
     [TestMethod]
+    [DataRow("1", 0)]
+    [DataRow("4", 24)]
+    public void Resize_AsksForTheAdditionalCompactionThreads(string threads, int megabytes)
+    {
+        using var folder = new TemporaryDirectory();
+        using IStore store = Open(folder.Path, ("compactionThreads", threads));
+        Assert.AreEqual(megabytes << 20, store.Resize(new StoreMemory(1 << 20, 4 << 20)).ThreadBytes);
+    }
+
+    [TestMethod]
     public async Task Resize_SetsWhatTheSettingsLeaveOpen()
     {
         using var folder = new TemporaryDirectory();

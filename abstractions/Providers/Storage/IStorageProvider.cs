@@ -150,6 +150,9 @@ public readonly struct StoreMemory(long cacheBytes, long writeBufferBytes)
 
     /// <summary>The sum of both.</summary>
     public long Bytes => cacheBytes + writeBufferBytes;
+
+    /// <summary>What background threads beyond the default ones need in addition. An offer has none.</summary>
+    public long ThreadBytes { get; init; }
 }
 
 /// <summary>What a provider gets to open a store.</summary>

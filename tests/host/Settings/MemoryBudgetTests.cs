@@ -30,6 +30,28 @@ public sealed class MemoryBudgetTests
     }
 
     [TestMethod]
+    [DataRow(256, 0, 8, 8)]
+    [DataRow(2048, 0, 120, 120)]
+    [DataRow(256, 0, 120, 29)]
+    [DataRow(256, 110, 120, 8)]
+    [DataRow(192, 0, 504, 7)]
+    public void StoreThreads_TakeFromTheHeap_WhatItCanSpare(int limit, int keys, int wanted, int given)
+    {
+        var without = new MemoryBudget(Machine, limit * Megabyte, keys * Megabyte);
+        MemoryBudget budget = without with { StoreTaken = without.StoreOffer with { ThreadBytes = wanted * Megabyte } };
+        Assert.AreEqual((given, without.HeapBytes), (budget.ThreadBytes / Megabyte, budget.HeapBytes + budget.ThreadBytes));
+        Assert.AreEqual((without.TargetBytes, null, given == wanted), (budget.TargetBytes, budget.Conflict, budget.Shortfall is null));
+    }
+
+    [TestMethod]
+    public void StoreThreads_WithoutALimit_RaiseTheTarget()
+    {
+        var without = new MemoryBudget(Machine, LimitBytes: 0, 100 * Megabyte);
+        MemoryBudget budget = without with { StoreTaken = without.StoreOffer with { ThreadBytes = 24 * Megabyte } };
+        Assert.AreEqual((314 * Megabyte, without.HeapShareBytes, null), (budget.TargetBytes, budget.HeapShareBytes, budget.Shortfall));
+    }
+
+    [TestMethod]
     public void NoSetting_LimitsOnlyTheKeys()
     {
         var budget = new MemoryBudget(Machine, LimitBytes: 0, GivenKeyBytes: 0);
