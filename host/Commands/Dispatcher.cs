@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Commands;
+using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Resp;
 using Marekvs.Abstractions.Scripts;
 using Marekvs.Abstractions.Services;
@@ -555,7 +556,7 @@ internal sealed class Dispatcher
         _logger.LogError(failure, "{Command} failed: the storage provider failed", entry.Spec.Name);
         _statistics.CountStorageFailure();
         session.Writer.RollBackTo(mark);
-        session.Writer.Error(RespErrors.StorageFailed);
+        session.Writer.Error(failure.InnerException is RecordFormatException ? "IOERR the stored data is damaged, see the log"u8 : RespErrors.StorageFailed);
     }
 
     private Step OnHandlerFailure(Session session, CommandEntry entry, int mark, Exception failure)

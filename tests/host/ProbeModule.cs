@@ -1,5 +1,6 @@
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Commands;
+using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Modules;
 using Marekvs.Abstractions.Records;
 using Marekvs.Abstractions.Resp;
@@ -44,6 +45,7 @@ internal sealed class ProbeModule : IModule
         new CommandSpec("PROBE.THROW", 1, CommandFlags.None, KeySpec.None, Throw),
         new CommandSpec("PROBE.GROW", -1, CommandFlags.None, KeySpec.None, Grow),
         new CommandSpec("PROBE.STORE", 1, CommandFlags.None, KeySpec.None, FailStore),
+        new CommandSpec("PROBE.DAMAGE", 1, CommandFlags.None, KeySpec.None, static (in _) => throw new StorageException("", new RecordFormatException(""))),
         new CommandSpec("PROBE.FILL", 2, CommandFlags.None, KeySpec.None, Fill),
         new CommandSpec("PROBE.TAKE", 2, CommandFlags.None, KeySpec.None, Take),
         new CommandSpec("PROBE.HOLD", 1, CommandFlags.None, KeySpec.None, Hold),

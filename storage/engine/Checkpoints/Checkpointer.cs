@@ -265,7 +265,7 @@ internal sealed class Checkpointer
             IsNew = entry.IsUnwritten,
         };
         entry.IsUnwritten = false;
-        if (entry.Elements is { } elements)
+        if (entry.Elements is { DamagedBundle: null } elements)
         {
             _collections.Write(shard, entry, elements);
         }

@@ -80,6 +80,21 @@ internal sealed class BlockReads
         return at < 0 ? 0 : _copies[at].Block;
     }
 
+    /// <summary>The name of an opened key whose bundle is damaged, or null.</summary>
+    public byte[]? FindDamaged(KeyspaceData data)
+    {
+        foreach (Copy copy in _copies.Take(Count))
+        {
+            KeyBlocks keys = data.ShardOf(copy.Entry.Partition).Blocks;
+            if (keys.Form.IsDamaged(keys.At(copy.Block)))
+            {
+                return KeyBlock.NameIn(keys.At(copy.Block)).ToArray();
+            }
+        }
+
+        return null;
+    }
+
     private sealed class Copy
     {
         public readonly KeyEntry Entry = new([], 0, 0);

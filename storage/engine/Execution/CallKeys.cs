@@ -291,12 +291,12 @@ internal sealed class CallKeys(
         return absent;
     }
 
-    /// <summary>Opens a packed key. It is unpacked if the command writes, or if it has expired.</summary>
+    /// <summary>Opens a packed key. It is unpacked if the command writes, or if it has expired. A client's read finds damage only by failing.</summary>
     private KeyEntry OpenBlock(Shard shard, ulong hash, in KeySlot slot)
     {
         uint block = slot.Place;
         Span<byte> bytes = shard.Blocks.At(block);
-        if (!call.IsReading || KeyBlock.DeadlineIn(bytes) <= call.Now)
+        if (!call.IsReading || KeyBlock.DeadlineIn(bytes) <= call.Now || (call.Session is null && shard.Blocks.Form.IsDamaged(bytes)))
         {
             return shard.Unpack(hash, slot);
         }

@@ -55,7 +55,7 @@ internal readonly ref struct CommandWork(CommandSpec command, CommandArgs args) 
     {
         call.BeginCommand(command, _args);
         call.Slicing = command.Slicing;
-        Reply reply = ResetsTooMuch(call) && call.TryRunInSlices() ? Reply.None : command.Run(new CommandCall(command, _args, call, writer, session, retry));
+        Reply reply = ResetsTooMuch(call) && call.TryRunInSlices() ? Reply.None : call.Run(command, new CommandCall(command, _args, call, writer, session, retry));
         if (call.Slicing == Slicing.Elements && call.Needs.IsOfStore && call.Direct.HasLoadedTooMuch(command, _args))
         {
             call.Needs.Clear();

@@ -244,7 +244,7 @@ internal sealed class ElementVerbs(EngineCall call, CallDeltas deltas, CallEffec
         else
         {
             _resetBytes += call.ResetBytesOf(entry);
-            deletes.Delete(entry, ElementsOf(entry), call, call.Direct.IsActive);
+            deletes.Delete(entry, entry.IsDamaged ? [] : ElementsOf(entry), call, call.Direct.IsActive);
             return;
         }
 

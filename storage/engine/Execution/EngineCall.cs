@@ -392,7 +392,7 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
         // What would wait does not: in Redis's words, it behaves as if its timeout had passed.
         CallRetry retry = command.Has(CommandFlags.Blocking) ? CallRetry.TimedOut : CallRetry.None;
         (Found, found) = (found, Found);
-        reply = command.Run(new CommandCall(command, args, this, writer, session, retry));
+        reply = Run(command, new CommandCall(command, args, this, writer, session, retry));
         (Found, found) = (found, Found);
         Invariant.That(reply.Kind != ReplyKind.Wait, "a command that another runs does not wait");
         EndCommand(command, args);
@@ -430,6 +430,19 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
         }
 
         return isDone;
+    }
+
+    /// <summary>Runs a handler. Whatever it throws while it reads a damaged bundle is a failure of the store, not of its module.</summary>
+    public Reply Run(CommandSpec command, scoped in CommandCall call)
+    {
+        try
+        {
+            return command.Run(call);
+        }
+        catch (Exception e) when (e is not OutOfMemoryException && Keys.Blocks.FindDamaged(_data) is { } name)
+        {
+            throw ElementBundle.FailureOf(name);
+        }
     }
 
     /// <summary>The handler of a single command, or of one in a transaction, is about to run.</summary>
@@ -575,9 +588,9 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
     }
 
     [MethodImpl(MethodImplOptions.NoInlining)]
-    public override KeyType? TypeOf(Key key) => SeenUnswept(key) is { } entry ? _types.TypeOf(entry) : null;
+    public override KeyType? TypeOf(Key key) => FindLive(key) is { } entry ? _types.TypeOf(entry) : null;
 
-    public override long DeadlineOf(Key key) => SeenUnswept(key)?.Deadline ?? Cell.NoDeadline;
+    public override long DeadlineOf(Key key) => FindLive(key)?.Deadline ?? Cell.NoDeadline;
 
     [MethodImpl(MethodImplOptions.NoInlining)]
     public override long Count(Key key, KeyType type)
@@ -1161,7 +1174,11 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
     }
 
     /// <summary>The same without waiting, for operations that allow for <see cref="HiddenRanges"/>.</summary>
-    private KeyEntry? SeenUnswept(Key key)
+    private KeyEntry? SeenUnswept(Key key) =>
+        FindLive(key) is var entry && entry is { IsDamaged: true, Value.IsVisible: false } ? throw ElementBundle.FailureOf(entry.Name) : entry;
+
+    /// <summary>The same for those who need only the key's type or deadline.</summary>
+    private KeyEntry? FindLive(Key key)
     {
         KeyEntry? entry = Find(key);
         if (entry is null || !entry.HasContent)

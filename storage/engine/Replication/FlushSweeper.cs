@@ -151,7 +151,7 @@ internal sealed class FlushSweeper(
     private bool Step(KeySweep sweep)
     {
         KeyEntry entry = sweep.Entry;
-        using PreloadedRange rows = IsStale(entry) ? new PreloadedRange(data, reader, entry, sweep.From ?? [], BatchBytes) : default;
+        using PreloadedRange rows = IsStale(entry) && !entry.IsDamaged ? new PreloadedRange(data, reader, entry, sweep.From ?? [], BatchBytes) : default;
         lock (data.ShardOf(entry.Partition).Lock)
         {
             if (!data.Unswept.IsStale(entry))
@@ -168,6 +168,11 @@ internal sealed class FlushSweeper(
             Interlocked.Increment(ref entry.Pins);
             try
             {
+                if (entry.IsDamaged)
+                {
+                    effects.EmptyElements(entry);
+                }
+
                 List<StoredElement> batch = _ranges.Read(entry, sweep.From!, BatchBytes, out byte[]? next);
                 sweep.From = next;
                 if (sweep.Survivors is { } survivors)

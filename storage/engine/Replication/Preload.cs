@@ -170,7 +170,7 @@ internal sealed class Preload(KeyspaceData data, ColdReader reader)
     }
 
     /// <summary>Whether a key is a paged or large collection.</summary>
-    public bool NeedsScan(KeyEntry entry) => entry.Elements is { } elements &&
+    public bool NeedsScan(KeyEntry entry) => entry.Elements is { DamagedBundle: null } elements &&
         (elements.IsPaged || elements.Tree.Count > data.ResidentElementsMax || LargeKeyLimits.CostOf(elements) > data.Memory.WorkingBytes);
 
     /// <returns>The result of <see cref="NeedSurvivors"/>, if it still holds.</returns>

@@ -414,6 +414,11 @@ internal sealed class RecordJoins(
     /// delete is given, the counters that had expired by then go too.</summary>
     public void ClearKey(KeyEntry entry, VersionVector clear, bool withCounters = false, long then = long.MinValue)
     {
+        if (entry.IsDamaged)
+        {
+            Effects.EmptyElements(entry);
+        }
+
         if (entry.Elements is not { IsBlank: false } elements || TryEmpty(entry, clear, withCounters, then))
         {
             return;

@@ -90,6 +90,32 @@ internal sealed class BundleReader
         return this;
     }
 
+    /// <summary>Whether all rows decode, are in order, and could have been written by their modules. Damage may also fail a bounds check.</summary>
+    public bool IsValid()
+    {
+        // Elements first, because an index is derived only from valid ones.
+        int tag = 0;
+        foreach (BundleSection section in Sections)
+        {
+            if (section.Tag <= tag || !(section.Has(Derived) || AreElementsValid(section)))
+            {
+                return false;
+            }
+
+            tag = section.Tag;
+        }
+
+        foreach (BundleSection section in Sections)
+        {
+            if (section.Has(Derived) && !IsIndexValid(section))
+            {
+                return false;
+            }
+        }
+
+        return true;
+    }
+
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public BundleSection SectionOf(int row)
     {
@@ -274,6 +300,37 @@ internal sealed class BundleReader
     {
         _slices[slice] = new Slice(_stringsEnd, length);
         return (_stringsEnd += length) - length;
+    }
+
+    private bool AreElementsValid(BundleSection section)
+    {
+        RecordKind? kind = _types.KindOf(section.Tag);
+        bool isValid = kind is null
+            ? !KeyTypeCatalog.IsReserved(section.Tag)
+            : kind != _types.Single?.Kind && section.Has(Hashed) == (kind.Order == ElementOrder.ByHash);
+        Stamp newest = NewestIn(_bundle);
+        ReadOnlySpan<byte> previous = [];
+        for (int row = section.First; isValid && row < section.End; row++)
+        {
+            ReadOnlySpan<byte> suffix = SuffixAt(row);
+            RecordState state = BorrowStateAt(row);
+            isValid = suffix.SequenceCompareTo(previous) > 0 && PackedElements.CanHold(suffix, state) && state.Stamp <= newest &&
+                (state.IsCounter || kind?.Test?.Invoke(suffix[section.NameAt..], state.Visible) != false);
+            previous = suffix;
+        }
+
+        return isValid;
+    }
+
+    private bool IsIndexValid(BundleSection section)
+    {
+        bool isValid = !section.Has(Hashed) && _types.IsDerived(section.Tag);
+        for (int row = section.First + 1; isValid && row < section.End; row++)
+        {
+            isValid = SuffixAt(row).SequenceCompareTo(SuffixAt(row - 1)) > 0;
+        }
+
+        return isValid && !SuffixAt(section.First).IsEmpty;
     }
 
     private int DecodeSuffix(BundleSection section, int row)

@@ -208,7 +208,7 @@ internal sealed class ColdReader : IDisposable, IAsyncDisposable
 
     /// <summary>Copies a key that is packed or only in the store. Memory stays as it is: who passes over a whole partition
     /// would else push out what clients use.</summary>
-    /// <returns>Null when it has an entry, is absent or larger than memory, or has changed meanwhile.</returns>
+    /// <returns>Null when it has an entry, is absent, damaged or larger than memory, or has changed meanwhile.</returns>
     /// <exception cref="StorageException">The store failed.</exception>
     public KeyEntry? CopyWithoutLoading(ushort partition, ReadOnlySpan<byte> name)
     {
@@ -224,7 +224,7 @@ internal sealed class ColdReader : IDisposable, IAsyncDisposable
 
             if (shard.Table.FindBlock(hash, name) is not 0 and uint block)
             {
-                return shard.Blocks.Copy(hash, block);
+                return shard.Blocks.Copy(hash, block) is { IsDamaged: false } copy ? copy : null;
             }
 
             if (!shard.IsCold(hash, name))

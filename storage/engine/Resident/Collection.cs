@@ -1,4 +1,5 @@
 using Marekvs.Abstractions.Crdt;
+using Marekvs.Abstractions.Records;
 
 namespace Marekvs.Storage.Engine.Resident;
 
@@ -107,6 +108,9 @@ internal sealed class Collection(KeyTypeCatalog types, ElementTree? tree = null)
 
     /// <summary>Whether what the store has of the elements is an <see cref="ElementBundle"/>. All are in memory then.</summary>
     public bool IsBundled { get; set; }
+
+    /// <summary>What the store has instead of a valid bundle, until the collection is emptied; see <see cref="Damaged"/>.</summary>
+    public byte[]? DamagedBundle { get; private set; }
 
     /// <summary>Identifies its element rows in the store; 0 if it has none. Only checkpoints change it.</summary>
     public ulong ObjectId { get; set; }
@@ -261,7 +265,19 @@ internal sealed class Collection(KeyTypeCatalog types, ElementTree? tree = null)
         IsBundled = true,
     };
 
+    /// <summary>Stands for a bundle that does not decode. It is paged and has one element that cannot be read, so that nobody takes
+    /// the elements for deleted. Any delete empties it.</summary>
+    public static Collection Damaged(KeyTypeCatalog types, KeyType type, byte[] bundle, in RecordState register)
+    {
+        Collection damaged = Paged(types, new CollectionRow([(type.Kind.Tag, 1)], DigestSum: 0, HasCounters: false));
+        (damaged.DamagedBundle, damaged.IsBundled, damaged.Register) = (bundle, true, register);
+        return damaged;
+    }
+
     public long CountOf(byte tag) => _visible.Of(tag);
+
+    /// <summary>Whether it has an element that makes its key one of a type.</summary>
+    public bool HasContentOf(KeyType type) => CountOf(type.Kind.Tag) > 0 || type.Kinds.Any(kind => !kind.IsDependent && CountOf(kind.Tag) > 0);
 
     /// <summary>Sets <see cref="DigestSum"/> to that of a register and a bundle, without decoding the bundle yet.</summary>
     public void DeferDigest(ulong ofRegister, BundleReader bundle, long seed) => (_digestSum, _unsummed) = (ofRegister, new UnsummedBundle(bundle, seed));
@@ -484,8 +500,9 @@ internal sealed class Collection(KeyTypeCatalog types, ElementTree? tree = null)
             Register,
             IsPurgePending,
             NextDeadline,
-            _runs);
-        _removed = null;
+            _runs,
+            DamagedBundle);
+        (_removed, DamagedBundle) = (null, null);
         if (areFew && (!IsBundled || isFlushing))
         {
             Remove([.. before.Removed?.All ?? [], .. StoredSuffixes()]);
@@ -530,7 +547,7 @@ internal sealed class Collection(KeyTypeCatalog types, ElementTree? tree = null)
         Generation--;
         (_visible, _pagedBytes) = (before.Visible, before.PagedBytes);
 
-        _removed = before.Removed;
+        (_removed, DamagedBundle) = (before.Removed, before.DamagedBundle);
         _runs = before.Runs;
         (DigestSum, DigestSeed, Restamp) = (before.DigestSum, before.DigestSeed, before.Restamp);
         (HasCounters, _counterOrigins) = (before.HasCounters, before.CounterOrigins);
@@ -919,7 +936,8 @@ internal sealed record CollectionContent(
     RecordState Register,
     bool IsPurgePending,
     long NextDeadline,
-    CollectionRuns? Runs);
+    CollectionRuns? Runs,
+    byte[]? DamagedBundle);
 
 /// <summary>Compares suffixes as bytes.</summary>
 internal sealed class SuffixComparer : IEqualityComparer<byte[]>

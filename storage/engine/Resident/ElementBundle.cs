@@ -1,5 +1,8 @@
 using System.Buffers.Binary;
+using System.Text;
 using Marekvs.Abstractions.Crdt;
+using Marekvs.Abstractions.Records;
+using Marekvs.Abstractions.Storage;
 
 namespace Marekvs.Storage.Engine.Resident;
 
@@ -68,18 +71,8 @@ internal static class ElementBundle
 
     /// <summary>Validates a bundle and decodes it into elements that can be changed, all marked as stored.</summary>
     /// <exception cref="RecordFormatException">The bundle is damaged.</exception>
-    public static ElementTree Expand(KeyTypeCatalog types, ReadOnlySpan<byte> bundle)
-    {
-        try
-        {
-            return ExpandOpened(BundleReader.OfThread.Open(types, bundle));
-        }
-        catch (Exception e) when (e is IndexOutOfRangeException or ArgumentException)
-        {
-            // The reader relies on bounds checks.
-            throw Damaged();
-        }
-    }
+    public static ElementTree Expand(KeyTypeCatalog types, ReadOnlySpan<byte> bundle) =>
+        ExpandOpened(View(types, bundle, checksRows: true)?.View ?? throw Damaged());
 
     /// <summary>The elements of a packed key, to be changed: a view with its own copy of the bundle, unless they are very few.</summary>
     public static ElementTree Open(KeyTypeCatalog types, ReadOnlySpan<byte> bundle)
@@ -89,20 +82,24 @@ internal static class ElementBundle
     }
 
     /// <summary>The elements of a view as a tree or a packed block, with their marks.</summary>
-    /// <exception cref="RecordFormatException">The bundle is damaged.</exception>
     public static ElementTree Expand(ElementTree view) => Expand(view.View!, view.Edited);
 
-    /// <summary>A view, valid until the thread opens another bundle. Only the headers of the sections are validated.</summary>
-    /// <exception cref="RecordFormatException">They are damaged.</exception>
-    public static ElementTree View(KeyTypeCatalog types, ReadOnlySpan<byte> bundle)
+    /// <summary>A view of a bundle from the store, valid until the thread opens another.</summary>
+    /// <param name="types">Knows the kinds of its elements.</param>
+    /// <param name="bundle">The bundle.</param>
+    /// <param name="checksRows">False to validate only the headers of its sections.</param>
+    /// <returns>Null if it is damaged.</returns>
+    public static ElementTree? View(KeyTypeCatalog types, ReadOnlySpan<byte> bundle, bool checksRows)
     {
         try
         {
-            return new ElementTree(BundleReader.OfThread.Open(types, bundle));
+            BundleReader reader = BundleReader.OfThread.Open(types, bundle);
+            return !checksRows || reader.IsValid() ? new ElementTree(reader) : null;
         }
-        catch (Exception e) when (e is IndexOutOfRangeException or ArgumentException)
+        catch (Exception e) when (e is RecordFormatException or IndexOutOfRangeException or ArgumentException)
         {
-            throw Damaged();
+            // The reader relies on bounds checks.
+            return null;
         }
     }
 
@@ -121,6 +118,13 @@ internal static class ElementBundle
     }
 
     public static RecordFormatException Damaged() => new("the elements of a small collection are damaged");
+
+    /// <summary>The failure of using the elements of a key whose bundle is damaged.</summary>
+    public static StorageException FailureOf(ReadOnlySpan<byte> storedName)
+    {
+        string name = Uri.EscapeDataString(Encoding.UTF8.GetString(StoredName.ForClients(storedName)));
+        return new StorageException($"The key \"{name}\" is damaged; delete it, or restore the data directory from a backup.", Damaged());
+    }
 
     private static ElementTree ExpandOpened(BundleReader bundle)
     {
@@ -141,19 +145,12 @@ internal static class ElementBundle
             (tree = new ElementTree()).Unpack();
         }
 
-        ReadOnlySpan<byte> previous = [];
         ElementTree.Position last = default;
         for (int row = 0; row < count; row++)
         {
             ElementTree.Position at = edited?[row] ?? new ElementTree.Position(bundle, row);
             ReadOnlySpan<byte> suffix = at.SuffixBytes;
             (RecordState state, ElementMarks marks) = at.IsInBundle ? (bundle.BorrowStateAt(at.Index), ElementMarks.Stored) : (at.State, at.Marks);
-            if (!PackedElements.CanHold(suffix, state) || suffix.SequenceCompareTo(previous) <= 0)
-            {
-                throw Damaged();
-            }
-
-            previous = suffix;
             if (tree is null && PackedElements.SizeOf(packed, suffix, state) is int size && end + size <= packed.Length)
             {
                 PackedElements.Put(packed, end, suffix, state, marks);

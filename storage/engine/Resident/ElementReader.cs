@@ -26,7 +26,7 @@ internal sealed class ElementReader(IStore store, HeapRoom room)
 
     private RecordState Read(KeyEntry entry, Collection elements, ReadOnlySpan<byte> suffix)
     {
-        byte[]? value = store.Get(StorageKeys.Element(StoredName.SpaceOf(entry.Name), elements.ObjectId, suffix));
+        byte[]? value = store.Get(StorageKeys.Element(StoredName.SpaceOf(entry.Name), ObjectOf(entry, elements), suffix));
         room.PaceThread(comingBytes: value?.Length ?? 0);
         return value is null ? default : elements.Decode(value);
     }
@@ -39,7 +39,7 @@ internal sealed class ElementReader(IStore store, HeapRoom room)
         byte[] low = request.Reverse ? request.Limit ?? [request.Tag] : request.Bound;
         byte[] high = request.Reverse ? request.Bound : request.Limit ?? [(byte)(request.Tag + 1)];
         (List<StoredElement> rows, _rows) = (_rows ?? [], null);
-        using IStoreScan scan = Open(request.Entry, request.Elements.ObjectId, low, high, request.Reverse, out int prefix, request.IsReadOnce);
+        using IStoreScan scan = Open(request.Entry, request.Elements, low, high, request.Reverse, out int prefix, request.IsReadOnce);
         long bytes = 0;
         long granted = HeapRoom.AskFrom;
         Dictionary<int, long>? skipped = null;
@@ -113,7 +113,7 @@ internal sealed class ElementReader(IStore store, HeapRoom room)
     public IEnumerable<StoredElement> ReadAll(KeyEntry entry, byte[]? suffix = null)
     {
         Collection? elements = entry.Elements;
-        using IStoreScan scan = Open(entry, elements?.ObjectId ?? 0, suffix ?? [], [StorageKeys.BehindAllTags], reverse: false, out int prefix);
+        using IStoreScan scan = Open(entry, elements, suffix ?? [], [StorageKeys.BehindAllTags], reverse: false, out int prefix);
         while (scan.MoveNext())
         {
             room.PaceThread();
@@ -140,11 +140,11 @@ internal sealed class ElementReader(IStore store, HeapRoom room)
     /// <param name="prefix">How much of a row's key comes before the suffix.</param>
     /// <exception cref="StorageException">The store failed.</exception>
     public IStoreScan Open(KeyEntry entry, byte[] low, byte[] high, bool reverse, out int prefix) =>
-        Open(entry, ObjectOf(entry), low, high, reverse, out prefix);
+        Open(entry, entry.Elements, low, high, reverse, out prefix);
 
-    private IStoreScan Open(KeyEntry entry, ulong id, byte[] low, byte[] high, bool reverse, out int prefix, bool isOnce = false)
+    private IStoreScan Open(KeyEntry entry, Collection? elements, byte[] low, byte[] high, bool reverse, out int prefix, bool isOnce = false)
     {
-        int space = StoredName.SpaceOf(entry.Name);
+        (int space, ulong id) = (StoredName.SpaceOf(entry.Name), ObjectOf(entry, elements));
         prefix = StorageKeys.PrefixBytes;
         (byte[] from, byte[] to) = (StorageKeys.Element(space, id, low), StorageKeys.Element(space, id, high));
         return isOnce ? store.ScanOnce(from, to) : store.Scan(from, to, reverse);
@@ -152,5 +152,6 @@ internal sealed class ElementReader(IStore store, HeapRoom room)
 
     /// <remarks>Read without the lock. The ID of a paged collection with rows changes only after it was emptied or dropped, and
     /// callers then discard what they read. Object 0 has no rows.</remarks>
-    private static ulong ObjectOf(KeyEntry entry) => entry.Elements?.ObjectId ?? 0;
+    private static ulong ObjectOf(KeyEntry entry, Collection? elements) =>
+        elements?.DamagedBundle is null ? elements?.ObjectId ?? 0 : throw ElementBundle.FailureOf(entry.Name);
 }

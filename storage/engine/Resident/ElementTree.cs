@@ -209,7 +209,6 @@ internal sealed partial class ElementTree
     }
 
     /// <summary>Makes a packed block or a tree of a view.</summary>
-    /// <exception cref="Abstractions.Crdt.RecordFormatException">The bundle is damaged.</exception>
     public void Expand()
     {
         if (_view is null)

@@ -17,7 +17,7 @@ namespace Marekvs.Storage.Engine.Resident;
 /// elements:  under flag 08: stamp of the deadline u64, its origin u32 | ElementBundle
 /// flags:     bits 0 and 1 the kind of content | 04 some element counts, or once did | 08 has a deadline
 ///            | 10 this node never wrote the key | 20 it wrote later than the content says
-///            | 40 used since the hand passed
+///            | 40 used since the hand passed | 80 the rows of its bundle have not been validated
 /// </code>
 /// </summary>
 /// <remarks>One object serves one shard.</remarks>
@@ -52,6 +52,7 @@ internal sealed class KeyBlock(KeyTypeCatalog types)
         NeverWritten = 0x10,
         WrittenLater = 0x20,
         IsUsed = 0x40,
+        IsUnchecked = 0x80,
     }
 
     /// <summary>What the store's deadline index has for the key.</summary>
@@ -136,7 +137,9 @@ internal sealed class KeyBlock(KeyTypeCatalog types)
         if (HasElements(block))
         {
             bundle = BundleIn(block, out RecordState register);
-            entry.Elements = Collection.Bundled(types, ElementBundle.Open(types, bundle), register, HasCounters(block));
+            entry.Elements = IsDamaged(block)
+                ? Collection.Damaged(types, types.TypeOfOrder(TypeIn(block))!, bundle.ToArray(), register)
+                : Collection.Bundled(types, ElementBundle.Open(types, bundle), register, HasCounters(block));
         }
         else
         {
@@ -155,6 +158,12 @@ internal sealed class KeyBlock(KeyTypeCatalog types)
         entry.StoredAttention = StoredDeadlineIn(block);
         entry.IsUsed = true;
     }
+
+    /// <summary>Validates a bundle that came from the store without that.</summary>
+    public bool IsDamaged(ReadOnlySpan<byte> block) =>
+        (FlagsIn(block) & Flags.IsUnchecked) != 0 && ElementBundle.View(types, BundleIn(block, out _), checksRows: true) is null;
+
+    public static void SetUnchecked(Span<byte> block) => block[FlagsAt] |= (byte)Flags.IsUnchecked;
 
     /// <summary>The value of a key without elements. A plain one has an empty payload, and its own is in the
     /// block.</summary>

@@ -128,6 +128,9 @@ internal sealed class KeyEntry : KeyHandle
 
     public bool HasContent => Value.IsVisible || (Elements is not null && Elements.HasContent);
 
+    /// <summary>See <see cref="Collection.Damaged"/>.</summary>
+    public bool IsDamaged => Elements is { DamagedBundle: not null };
+
     /// <summary>Whether it has dependent records and nothing else: the key does not exist. Like any key with records but no content, it is
     /// listed in the <see cref="TombstoneTable"/>, under its register.</summary>
     public bool IsOrphaned => Elements is { HasDependents: true } && !HasContent;

@@ -56,14 +56,15 @@ internal sealed class KeyPrefetcher(KeyspaceData data, IStore store, KeyReader r
         }
     }
 
-    /// <remarks>A view goes into a block as it is. Expanding and encoding it would cost several times the read.</remarks>
+    /// <remarks>A view goes into a block as it is. Validating its rows would cost as much as the read, and expanding and
+    /// encoding it several times that.</remarks>
     private void Admit(KeyEntry entry, bool isView, long version, bool mayEvict)
     {
         Shard shard = data.ShardOf(entry.Partition);
         lock (shard.Lock)
         {
             bool isCurrent = data.Resident.AdmitIfCurrent(shard, entry, version, mayEvict: false);
-            if (isView && entry.Index is not null && !shard.TryPack(entry))
+            if (isView && entry.Index is not null && !shard.TryPack(entry, isUnchecked: true))
             {
                 shard.Drop(entry);
             }

@@ -65,12 +65,12 @@ internal sealed class KeyReader(KeyspaceData data, IStore store, ElementReader e
     {
         if (row.IsEmpty || key.Name.Length > KeyBlock.NameBytesMax ||
             HeadRow.Read(row) is not { TypeOrder: not null, Bundle.IsEmpty: false, Value.IsEmpty: true, HasLargeValue: false, PagedValues.IsEmpty: true } head ||
-            ElementBundle.View(data.Types, head.Bundle) is not { Count: >= ElementTree.MeasuredFrom } view)
+            ViewBundle(head, RegisterOf(head), checksRows: false) is not { Tree.Count: >= ElementTree.MeasuredFrom } elements)
         {
             return null;
         }
 
-        var entry = new KeyEntry(key.Name, key.Hash, key.Partition) { Elements = Collection.Bundled(data.Types, view, RegisterOf(head), head.HasCounters) };
+        var entry = new KeyEntry(key.Name, key.Hash, key.Partition) { Elements = elements };
         (entry.IsCounted, entry.StoredAttention) = (true, entry.Attention);
         return entry.HasContent && entry.Elements.IsSimple ? entry : null;
     }
@@ -195,8 +195,27 @@ internal sealed class KeyReader(KeyspaceData data, IStore store, ElementReader e
         return summary.NextDeadline;
     }
 
-    private Collection ReadBundle(in HeadRow head, in RecordState register) =>
-        Collection.Bundled(data.Types, ElementBundle.Expand(data.Types, head.Bundle), register, head.HasCounters);
+    private Collection ReadBundle(in HeadRow head, in RecordState register)
+    {
+        if (ViewBundle(head, register, checksRows: true) is { } elements)
+        {
+            elements.Expand();
+            return elements;
+        }
+
+        return CollectionTypeOf(head) is { } type ? Collection.Damaged(data.Types, type, head.Bundle.ToArray(), register) : throw ElementBundle.Damaged();
+    }
+
+    /// <returns>Null if the bundle is damaged, or not of the type that its head says.</returns>
+    private Collection? ViewBundle(in HeadRow head, in RecordState register, bool checksRows)
+    {
+        Collection? elements = ElementBundle.View(data.Types, head.Bundle, checksRows) is { } view
+            ? Collection.Bundled(data.Types, view, register, head.HasCounters)
+            : null;
+        return CollectionTypeOf(head) is not { } type || elements?.HasContentOf(type) == true ? elements : null;
+    }
+
+    private KeyType? CollectionTypeOf(in HeadRow head) => head.TypeOrder is byte order && data.Types.TypeOfOrder(order) is { IsSingle: false } type ? type : null;
 
     private void ReadRuns(KeyEntry entry, Collection elements)
     {

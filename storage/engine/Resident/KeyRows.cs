@@ -152,6 +152,10 @@ internal sealed class KeyRows(KeyTypeCatalog types, int bundledMax, WriteBatch b
             head.ObjectId = elements.ObjectId;
             head.Summary = _elements.Written;
         }
+        else if (elements.DamagedBundle is { } damaged)
+        {
+            head.Bundle = damaged;
+        }
         else if (elements.Tree.Count > 0)
         {
             Invariant.That(!elements.IsPaged, "a collection without element rows is in memory");

@@ -78,7 +78,7 @@ public sealed class KeyTypeCatalog
 
         foreach (RecordKind kind in type.Kinds.Concat(indexes))
         {
-            if (kind.Tag <= ReservedTags || kind.Tag is StorageKeys.RegisterTag or byte.MaxValue)
+            if (IsReserved(kind.Tag))
             {
                 return $"record kind \"{kind.Name}\" uses tag {kind.Tag}, which is reserved";
             }
@@ -120,6 +120,9 @@ public sealed class KeyTypeCatalog
     internal ulong FingerprintOf(Predicate<byte> isIncluded) => HashOf(string.Join('\n', _types
         .SelectMany(type => type.Kinds.Where(kind => isIncluded(kind.Tag)), Describe)
         .Order(StringComparer.Ordinal)));
+
+    /// <summary>Whether a tag is the engine's own.</summary>
+    internal static bool IsReserved(byte tag) => tag is <= ReservedTags or StorageKeys.RegisterTag or byte.MaxValue;
 
     /// <summary>The kind with a tag, or null.</summary>
     internal RecordKind? KindOf(byte tag) => _kinds[tag];

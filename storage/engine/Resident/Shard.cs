@@ -155,8 +155,10 @@ internal sealed class Shard
     }
 
     /// <summary>Packs a small key that nobody holds, dirty or not. Its entry then counts as dropped.</summary>
+    /// <param name="entry">The key.</param>
+    /// <param name="isUnchecked">Whether its bundle is from the store, and has yet to be validated.</param>
     /// <returns>False if it stays an entry.</returns>
-    public bool TryPack(KeyEntry entry)
+    public bool TryPack(KeyEntry entry, bool isUnchecked = false)
     {
         uint block = entry is { IsDropped: false, IsHeld: false, IsCounted: true, HasLargeValueRow: false, StoredValues: null, Value.HasPages: false } &&
             !(entry.Elements?.Tree.Count > _bundledMax) && _types.TypeOf(entry) is { } type
@@ -165,6 +167,11 @@ internal sealed class Shard
         if (block == 0)
         {
             return false;
+        }
+
+        if (isUnchecked)
+        {
+            KeyBlock.SetUnchecked(Blocks.At(block));
         }
 
         if (entry.Attention is not Cell.NoDeadline and long deadline && deadline != entry.StoredAttention)

@@ -71,6 +71,13 @@ public sealed class DispatcherTests
     }
 
     [TestMethod]
+    public async Task Dispatch_DataIsDamaged_SaysSoAndGoesOn()
+    {
+        await using NodeRunner node = new();
+        Assert.AreEqual("-IOERR the stored data is damaged, see the log\r\n+PONG\r\n", await node.ConverseAsync("probe.damage\r\nping\r\n"));
+    }
+
+    [TestMethod]
     public async Task Dispatch_NoMemory_AnswersErrorAndGoesOn()
     {
         await using NodeRunner node = new();
