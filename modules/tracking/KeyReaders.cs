@@ -4,13 +4,16 @@ namespace Marekvs.Modules.Tracking;
 /// The connections, by number, that have read a key. Those that have gone are not looked for when they go, for that
 /// would mean looking at every key; they are sorted out here whenever the readers have doubled.
 /// </summary>
-internal sealed class KeyReaders(long first)
+internal sealed class KeyReaders(long first, LinkedListNode<byte[]> name)
 {
     private const int FirstSorting = 16;
 
     private long _first = first;
     private HashSet<long>? _others;
     private int _sortAt = FirstSorting;
+
+    /// <summary>The key, at its place in the order of eviction.</summary>
+    public LinkedListNode<byte[]> Name => name;
 
     /// <summary>How many there are.</summary>
     public int Count => 1 + (_others?.Count ?? 0);

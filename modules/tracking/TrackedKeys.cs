@@ -7,8 +7,8 @@ internal sealed class TrackedKeys
 {
     private const int Stripes = 32;
 
-    // About what the table's entry, the name's array and the set of readers take.
-    private const int KeyBytes = 96;
+    // About what the table's entry, the name's array, its place in the order and the set of readers take.
+    private const int KeyBytes = 144;
     private const int ReaderBytes = 48;
 
     private readonly Stripe[] _stripes = [.. Enumerable.Range(0, Stripes).Select(_ => new Stripe())];
@@ -41,7 +41,8 @@ internal sealed class TrackedKeys
         {
             if (!stripe.Lookup.TryGetValue(key, out KeyReaders? readers))
             {
-                stripe.Keys.Add(key.ToArray(), new KeyReaders(reader));
+                LinkedListNode<byte[]> name = stripe.Order.AddLast(key.ToArray());
+                stripe.Keys.Add(name.Value, new KeyReaders(reader, name));
                 Interlocked.Increment(ref _keys);
                 Interlocked.Increment(ref _items);
                 Interlocked.Add(ref _nameBytes, key.Length);
@@ -62,7 +63,7 @@ internal sealed class TrackedKeys
         Stripe stripe = StripeOf(key);
         lock (stripe.Lock)
         {
-            return stripe.Lookup.Remove(key, out _, out KeyReaders? readers) ? Forget(key, readers) : null;
+            return stripe.Lookup.Remove(key, out _, out KeyReaders? readers) ? Forget(stripe, readers) : null;
         }
     }
 
@@ -76,14 +77,9 @@ internal sealed class TrackedKeys
             Stripe stripe = _stripes[(uint)Interlocked.Increment(ref _next) % Stripes];
             lock (stripe.Lock)
             {
-                while (stripe.Keys.Count > 0)
+                if (stripe.Order.First is { } oldest && stripe.Keys.Remove(key = oldest.Value, out KeyReaders? readers))
                 {
-                    stripe.Victims = stripe.Victims.Count > 0 ? stripe.Victims : new(stripe.Keys.Keys);
-                    key = stripe.Victims.Dequeue();
-                    if (stripe.Keys.Remove(key, out KeyReaders? readers))
-                    {
-                        return Forget(key, readers);
-                    }
+                    return Forget(stripe, readers);
                 }
             }
         }
@@ -99,19 +95,20 @@ internal sealed class TrackedKeys
         {
             lock (stripe.Lock)
             {
-                foreach ((byte[] key, KeyReaders readers) in stripe.Keys)
+                foreach (KeyReaders readers in stripe.Keys.Values)
                 {
-                    Forget(key, readers);
+                    Forget(stripe, readers);
                 }
 
-                (stripe.Keys, stripe.Victims) = (new(BytesComparer.Instance), new());
+                stripe.Keys = new(BytesComparer.Instance);
             }
         }
     }
 
-    private KeyReaders Forget(ReadOnlySpan<byte> key, KeyReaders readers)
+    private KeyReaders Forget(Stripe stripe, KeyReaders readers)
     {
-        Interlocked.Add(ref _nameBytes, -key.Length);
+        stripe.Order.Remove(readers.Name);
+        Interlocked.Add(ref _nameBytes, -readers.Name.Value.Length);
         Interlocked.Decrement(ref _keys);
         Interlocked.Add(ref _items, -readers.Count);
         return readers;
@@ -126,8 +123,8 @@ internal sealed class TrackedKeys
 
         public Dictionary<byte[], KeyReaders> Keys { get; set; } = new(BytesComparer.Instance);
 
-        /// <summary>The keys of an earlier moment. A dictionary reuses its free slots, so its own first key is often the newest.</summary>
-        public Queue<byte[]> Victims { get; set; } = new();
+        /// <summary>The keys, oldest first. A dictionary reuses its free slots, so its own first key is often the newest.</summary>
+        public LinkedList<byte[]> Order { get; } = new();
 
         public Dictionary<byte[], KeyReaders>.AlternateLookup<ReadOnlySpan<byte>> Lookup =>
             Keys.GetAlternateLookup<ReadOnlySpan<byte>>();
