@@ -53,11 +53,7 @@ internal static class TopKCommands
     {
         TopKSketch sketch = Existing(call, out Key key);
         call.Writer.Array(call.Args.Count - 2);
-        for (int i = 2; i < call.Args.Count; i++)
-        {
-            call.Writer.Boolean(sketch.IsListed(key, call.Args[i]));
-        }
-
+        Array.ForEach(sketch.AreListed(key, call.Args, first: 2), call.Writer.Boolean);
         return Reply.Written;
     }
 
@@ -87,11 +83,13 @@ internal static class TopKCommands
             return Reply.Error("WITHCOUNT keyword expected"u8);
         }
 
-        List<ListedItem> listed = Existing(call, out Key key).List(key);
+        TopKSketch sketch = Existing(call, out Key key);
+        using ExternalSort<ListedItem> sort = sketch.List(key);
+        List<ListedItem> listed = [.. sort.Complete()];
         call.Writer.Array(listed.Count * (withCounts ? 2 : 1));
         foreach (ListedItem item in listed)
         {
-            call.Writer.Bulk(item.Read(key));
+            call.Writer.Bulk(sketch.Read(key, item));
             if (withCounts)
             {
                 call.Writer.Integer(item.Count);

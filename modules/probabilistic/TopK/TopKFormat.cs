@@ -19,6 +19,7 @@ internal static class TopKFormat
     private const string Name = "TopK-TYPE";
     private const int EntryBytes = 24;
     private const int CountAt = 16;
+    private const int EntriesPerPart = 1024;
 
     public static KeyType Type { get; } = new(Name, order: 93, isSingle: false, static _ => "raw", TopKSketch.Pages, TopKSketch.Parts)
     {
@@ -47,21 +48,39 @@ internal static class TopKFormat
         writer.WriteString(key, settings.Grid.Cells * TopKPart.BucketBytes, (from, offset, part) => ReadBuckets(from, sketch, offset, part));
 
         // An ascending array is a heap. The empty item looks like an unused entry in this format, so it is left out.
-        ListedItem[] listed = [.. sketch.List(key).Where(static item => item.Length > 0).OrderBy(static item => item.Count)];
-        int unused = settings.K - listed.Length;
-        byte[] heap = new byte[settings.K * EntryBytes];
-        for (int i = 0; i < listed.Length; i++)
+        using ExternalSort<ListedItem> ascending = ListedItem.CreateSort(key, ListedItem.LightestFirst);
+        int unused = settings.K;
+        using (ExternalSort<ListedItem> heaviest = sketch.List(key))
         {
-            Span<byte> entry = heap.AsSpan((unused + i) * EntryBytes);
-            BinaryPrimitives.WriteUInt32LittleEndian(entry, TopKSketch.FingerprintOf(listed[i].Read(key)));
-            BinaryPrimitives.WriteInt32LittleEndian(entry[sizeof(uint)..], listed[i].Length);
-            BinaryPrimitives.WriteUInt32LittleEndian(entry[CountAt..], (uint)Math.Min(listed[i].Count, uint.MaxValue));
+            foreach (ListedItem item in heaviest.Complete().Where(static item => item.Length > 0))
+            {
+                ascending.Add(item);
+                unused--;
+            }
         }
 
-        writer.WriteString(heap);
-        for (int i = 0; i < settings.K; i++)
+        IEnumerable<ListedItem> heap = Enumerable.Repeat(default(ListedItem), unused).Concat(ascending.Complete());
+        writer.WriteString(key, (from, sink) => WriteHeap(from, sketch, heap, sink));
+        foreach (ListedItem item in heap)
         {
-            writer.WriteString(i < unused ? [0] : [.. listed[i - unused].Read(key), 0]);
+            writer.WriteString(item.Length == 0 ? [0] : [.. sketch.Read(key, item), 0]);
+        }
+    }
+
+    private static void WriteHeap(Key key, TopKSketch sketch, IEnumerable<ListedItem> heap, Action<ReadOnlySpan<byte>> sink)
+    {
+        foreach (ListedItem[] items in heap.Chunk(EntriesPerPart))
+        {
+            byte[] entries = new byte[items.Length * EntryBytes];
+            foreach ((int i, ListedItem item) in items.Index().Where(static one => one.Item.Length > 0))
+            {
+                Span<byte> entry = entries.AsSpan(i * EntryBytes);
+                BinaryPrimitives.WriteUInt32LittleEndian(entry, TopKSketch.FingerprintOf(sketch.Read(key, item)));
+                BinaryPrimitives.WriteInt32LittleEndian(entry[sizeof(uint)..], item.Length);
+                BinaryPrimitives.WriteUInt32LittleEndian(entry[CountAt..], (uint)Math.Min(item.Count, uint.MaxValue));
+            }
+
+            sink(entries);
         }
     }
 

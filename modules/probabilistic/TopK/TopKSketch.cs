@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Security.Cryptography;
 using Marekvs.Abstractions;
+using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Records;
 using Marekvs.Modules.Probabilistic.Common;
 
@@ -17,7 +18,6 @@ internal sealed class TopKSketch(List<TopKPart> parts)
 
     private readonly PageBuffer _pages = new(Pages);
     private TopKPart? _own;
-    private HashSet<Guid>? _listed;
 
     public static RecordKind Pages { get; } = SketchRecords.Pages(46, "top-k page", static (_, page) => page.Length <= Limits.TopKItemBytesMax + 1);
 
@@ -74,9 +74,30 @@ internal sealed class TopKSketch(List<TopKPart> parts)
         }
     }
 
-    public bool IsListed(Key key, ReadOnlySpan<byte> item) => UsedParts is [TopKPart only]
-        ? new TopKHeap(_pages, only).IndexOf(key, item, FingerprintOf(item)) >= 0
-        : (_listed ??= [.. List(key).Select(static listed => listed.Hash)]).Contains(HashOf(item));
+    /// <summary>For each argument from one on, whether it is a listed item.</summary>
+    public bool[] AreListed(Key key, CommandArgs args, int first)
+    {
+        bool[] areListed = new bool[args.Count - first];
+        if (UsedParts is [TopKPart only])
+        {
+            for (int i = 0; i < areListed.Length; i++)
+            {
+                areListed[i] = new TopKHeap(_pages, only).IndexOf(key, args[first + i], FingerprintOf(args[first + i])) >= 0;
+            }
+
+            return areListed;
+        }
+
+        var hashes = new Guid[areListed.Length];
+        for (int i = 0; i < hashes.Length; i++)
+        {
+            hashes[i] = HashOf(args[first + i]);
+        }
+
+        using ExternalSort<ListedItem> listed = List(key);
+        HashSet<Guid> found = [.. listed.Complete().Select(static item => item.Hash).Where(hashes.ToHashSet().Contains)];
+        return Array.ConvertAll(hashes, found.Contains);
+    }
 
     /// <remarks>As in Redis, a listed item's buckets do not count once they have decayed below the lightest listed item.</remarks>
     public long Count(Key key, ReadOnlySpan<byte> item)
@@ -93,10 +114,10 @@ internal sealed class TopKSketch(List<TopKPart> parts)
     }
 
     /// <summary>The k heaviest of the items that any part lists, heaviest first. A part that does not list one contributes its buckets' estimate.</summary>
-    public List<ListedItem> List(Key key)
+    public ExternalSort<ListedItem> List(Key key)
     {
         List<TopKPart> used = UsedParts;
-        OrderedDictionary<Guid, (ListedItem Item, uint?[] Counts)> candidates = [];
+        using ExternalSort<ListedItem> candidates = ListedItem.CreateSort(key, ListedItem.ByHash);
         foreach ((int index, TopKPart part) in used.Index())
         {
             var heap = new TopKHeap(_pages, part);
@@ -104,25 +125,46 @@ internal sealed class TopKSketch(List<TopKPart> parts)
             {
                 if (heap.Get(key, i) is { Count: > 0 } entry && heap.ItemOf(key, entry) is { } item)
                 {
-                    Guid hash = HashOf(item);
-                    candidates.TryAdd(hash, (new ListedItem(heap, entry, hash, item.Length), new uint?[used.Count]));
-                    candidates[hash].Counts[index] = entry.Count;
+                    candidates.Add(new ListedItem(HashOf(item), index, i, item.Length, entry.Count));
                 }
             }
         }
 
-        List<ListedItem> listed = [];
-        foreach ((ListedItem item, uint?[] counts) in candidates.Values)
+        ExternalSort<ListedItem> listed = ListedItem.CreateSort(key, ListedItem.HeaviestFirst, Settings.K);
+        try
         {
-            for (int i = 0; i < counts.Length; i++)
+            using IEnumerator<ListedItem> sorted = candidates.Complete().GetEnumerator();
+            for (bool hasMore = sorted.MoveNext(); hasMore;)
             {
-                item.Count += counts[i] ?? Estimate(key, used[i], item.Read(key));
+                (ListedItem first, long sum) = (sorted.Current, 0);
+                for (int part = 0; part < used.Count; part++)
+                {
+                    long? count = null;
+                    for (; hasMore && sorted.Current.Hash == first.Hash && sorted.Current.Part == part; hasMore = sorted.MoveNext())
+                    {
+                        count = sorted.Current.Count;
+                    }
+
+                    sum += count ?? Estimate(key, used[part], Read(key, first));
+                }
+
+                listed.Add(first with { Count = sum });
             }
 
-            listed.Add(item);
+            return listed;
         }
+        catch
+        {
+            listed.Dispose();
+            throw;
+        }
+    }
 
-        return [.. listed.OrderByDescending(static entry => entry.Count).Take(Settings.K)];
+    /// <summary>The bytes of an item.</summary>
+    public byte[] Read(Key key, ListedItem item)
+    {
+        var heap = new TopKHeap(_pages, UsedParts[item.Part]);
+        return heap.ItemOf(key, heap.Get(key, item.Index)) ?? [];
     }
 
     private static Guid HashOf(ReadOnlySpan<byte> item) => new(SHA256.HashData(item).AsSpan(0, 16));

@@ -1,5 +1,8 @@
 using System.Globalization;
+using System.Runtime.CompilerServices;
+using System.Text;
 using System.Text.RegularExpressions;
+using Marekvs.Abstractions.Rdb;
 using Marekvs.Testing;
 
 namespace Marekvs.Host.Tests.Budget;
@@ -23,7 +26,7 @@ internal sealed partial class Dataset(string name, int count, int width)
         new("small", 8000, 800), new("large", Repeats, 21_000), new("pending", 140_000, 7), new("many", Repeats, 21_000),
         new("small-json", 8000, 800), new("large-json", Repeats, 21_000),
         new("suggestions", 8000, 800), new("indexed", 3000, 2100),
-        new("vectors", 8000, 800), new("sketches", Repeats, 21_000),
+        new("vectors", 8000, 800), new("sketches", Repeats, 21_000), new("listed", 25_000, 7),
         new("series", 400_000, 21_000), new("groups", Repeats, 21_000), new("names", Repeats, 7),
     ];
 
@@ -53,6 +56,7 @@ internal sealed partial class Dataset(string name, int count, int width)
             .Prepend(Arguments("FT.CREATE docs SCHEMA text TEXT tag TAG n NUMERIC v VECTOR FLAT 6 TYPE FLOAT32 DIM 1 DISTANCE_METRIC L2")).Append(Arguments("FT.INFO docs")),
         "vectors" => Enumerable.Range(0, count).Select(number => Arguments($"VADD vectors VALUES 2 {number} 4000 e{number:D6} NOQUANT M 4 EF 8 SETATTR #{number}")),
         "sketches" => SketchCommands(),
+        "listed" => [["RESTORE", "top", "0", Encoding.Latin1.GetString(DumpFullSketch())]],
         "series" => SeriesCommands(),
         _ => AllCommands(),
     };
@@ -86,6 +90,28 @@ internal sealed partial class Dataset(string name, int count, int width)
         $"CMS.INCRBY counts {number} 1", $"TOPK.INCRBY top #{number} {number + 1}", $"TDIGEST.ADD digest {number}",
     ]).Prepend("BF.RESERVE bloom 0.01 4600000").Prepend("CF.RESERVE cuckoo 4000000").Prepend("CMS.INITBYDIM counts 6000 200")
         .Prepend($"TOPK.RESERVE top {count} 10000 2 0.9").Prepend("TDIGEST.CREATE digest").Select(Arguments);
+
+    /// <summary>A top-k sketch whose list alone exceeds the bound. Adding its items would take quadratic time.</summary>
+    private byte[] DumpFullSketch()
+    {
+        const byte Integer = 2, Double = 4, Text = 5;
+        var value = new RdbWriter();
+        value.BeginValue(valueType: 7);
+        value.WriteLength(new RdbModuleType("TopK-TYPE", version: 0).Id);
+        value.WriteBytes([Integer]);
+        value.WriteLength((ulong)count);
+        value.WriteBytes([Integer, 1, Integer, 1, Double]);
+        value.WriteInt64(Unsafe.BitCast<double, long>(0.9));
+        (byte[] buckets, byte[] heap) = (new byte[8], [.. Enumerable.Repeat((byte)1, count * 24)]);
+        foreach (byte[] text in Enumerable.Range(0, count).Select(static item => Encoding.ASCII.GetBytes($"{item}\0")).Prepend(heap).Prepend(buckets))
+        {
+            value.WriteBytes([Text]);
+            value.WriteString(text);
+        }
+
+        value.WriteBytes([0]);
+        return RdbPayload.Seal(value);
+    }
 
     /// <summary>A document with a long array and a large object, and one with long member names.</summary>
     private IEnumerable<string[]> JsonCommands() => Enumerable.Range(0, count).SelectMany(number => (string[][])
