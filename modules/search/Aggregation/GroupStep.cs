@@ -8,6 +8,11 @@ internal sealed class GroupStep(string[] properties, List<(string Name, Func<Red
 {
     private const int ReducerBytes = 128;
 
+    private readonly HashSet<string> _used = [];
+
+    /// <summary>Notes that a later step uses a property. Other long lists stay in <see cref="SpilledLists"/> until they are returned.</summary>
+    public void NoteUse(string property) => _used.UnionWith(reducers.Select(static reducer => reducer.Name).Where(name => name == property));
+
     public override async IAsyncEnumerable<Row> RunAsync(IAsyncEnumerable<Row> rows, QueryBudget budget)
     {
         using var memory = new ReducerMemory(budget);
@@ -34,6 +39,11 @@ internal sealed class GroupStep(string[] properties, List<(string Name, Func<Red
         budget.Total = groups.Count + Reduce(overflow.Drain(), others, budget);
         foreach (Row row in groups.Select(group => ResultOf(group.Key, group.Value)).Concat(others.Drain().Select(static other => other.Row)))
         {
+            foreach (string name in _used)
+            {
+                row[name] = budget.Lists.Load(row[name]);
+            }
+
             yield return row;
         }
     }

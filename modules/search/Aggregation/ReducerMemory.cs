@@ -7,13 +7,14 @@ namespace Marekvs.Modules.Search.Aggregation;
 /// <summary>The memory of the groups that are reduced together. Reducers that need all their values share one external sort.</summary>
 internal sealed class ReducerMemory(QueryBudget budget) : IDisposable
 {
-    private readonly HashSet<Item> _recent = [];
+    private readonly HashSet<(int List, Value Value)> _recent = [];
     private QuerySort<Item>? _values;
     private IEnumerator<Item>? _sorted;
     private bool _hasNext;
     private long _heldBytes;
     private long _recentBytes;
     private int _lists;
+    private long _added;
 
     /// <summary>Whether there is room for another group.</summary>
     public bool HasRoom => _heldBytes < budget.StageBytes;
@@ -28,12 +29,12 @@ internal sealed class ReducerMemory(QueryBudget budget) : IDisposable
     /// <returns>The number of a new list of values.</returns>
     public int CreateList() => _lists++;
 
-    public void Add(int list, Value value) => (_values ??= budget.CreateSort<Item>(Item.Compare)).Add(new Item(list, value));
+    public void Add(int list, Value value) => (_values ??= budget.CreateSort<Item>(Item.Compare)).Add(new Item(list, value, _added++));
 
     /// <summary>The same, but leaves out most repetitions.</summary>
     public void AddUnlessRecent(int list, Value value)
     {
-        if (!_recent.Add(new Item(list, value)))
+        if (!_recent.Add((list, value)))
         {
             return;
         }
@@ -48,7 +49,33 @@ internal sealed class ReducerMemory(QueryBudget budget) : IDisposable
     }
 
     /// <summary>The values of a list in ascending order. Lists are read once, in the order of their creation.</summary>
-    public IEnumerable<Value> Read(int list)
+    public IEnumerable<Value> Read(int list) => ReadItems(list).Select(static item => item.Value);
+
+    /// <summary>The same without repetitions, and in the order in which they were first added.</summary>
+    public IEnumerable<Value> ReadDistinct(int list)
+    {
+        QuerySort<Item> distinct = budget.CreateSort<Item>(static (left, right) => left.Arrival.CompareTo(right.Arrival));
+        Value? last = null;
+        foreach (Item item in ReadItems(list).Where(item => last?.Equals(item.Value) != true))
+        {
+            distinct.Add(item);
+            last = item.Value;
+        }
+
+        return distinct.Drain().Select(static item => item.Value);
+    }
+
+    /// <inheritdoc cref="SpilledLists.Collect"/>
+    public Value Collect(IEnumerable<Value> items) => budget.Lists.Collect(items);
+
+    public void Dispose()
+    {
+        _sorted?.Dispose();
+        Hold(-_heldBytes);
+        ForgetRecent();
+    }
+
+    private IEnumerable<Item> ReadItems(int list)
     {
         if (_sorted is null)
         {
@@ -60,16 +87,9 @@ internal sealed class ReducerMemory(QueryBudget budget) : IDisposable
         {
             if (_sorted.Current.List == list)
             {
-                yield return _sorted.Current.Value;
+                yield return _sorted.Current;
             }
         }
-    }
-
-    public void Dispose()
-    {
-        _sorted?.Dispose();
-        Hold(-_heldBytes);
-        ForgetRecent();
     }
 
     private void ForgetRecent()
@@ -79,18 +99,21 @@ internal sealed class ReducerMemory(QueryBudget budget) : IDisposable
         _recentBytes = 0;
     }
 
-    private readonly record struct Item(int List, Value Value) : ISortItem<Item>
+    private readonly record struct Item(int List, Value Value, long Arrival) : ISortItem<Item>
     {
         public long Bytes => Value.Bytes;
 
-        public static int Compare(Item left, Item right) => left.List == right.List ? Value.Compare(left.Value, right.Value) : left.List.CompareTo(right.List);
+        public static int Compare(Item left, Item right) => left.List != right.List ? left.List.CompareTo(right.List)
+            : Value.Compare(left.Value, right.Value) is not 0 and int order ? order
+            : left.Arrival.CompareTo(right.Arrival);
 
-        public static Item Read(ref RecordReader reader) => new((int)reader.ReadUInt32(), Value.Read(ref reader));
+        public static Item Read(ref RecordReader reader) => new((int)reader.ReadUInt32(), Value.Read(ref reader), reader.ReadInt64());
 
         public void Write(RecordWriter writer)
         {
             writer.WriteUInt32((uint)List);
             Value.Write(writer);
+            writer.WriteInt64(Arrival);
         }
     }
 }

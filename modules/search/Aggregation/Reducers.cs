@@ -59,10 +59,10 @@ internal static class Reducers
 
     private static Reducer ToList(string property, ReducerMemory memory)
     {
-        HashSet<Value> values = [];
+        int list = memory.CreateList();
         return new Reducer(
-            row => Array.ForEach(row[property].List ?? [row[property]], value => memory.Hold(!value.IsNull && values.Add(value) ? value.Bytes : 0)),
-            () => Value.Of(values));
+            row => Array.ForEach(row[property].List ?? [row[property]], value => memory.AddUnlessRecent(list, value)),
+            () => memory.Collect(memory.ReadDistinct(list).Where(static value => !value.IsNull)));
     }
 
     /// <summary>Null sorts first, so it is never a change.</summary>
@@ -106,25 +106,18 @@ internal static class Reducers
             () => best?.Value ?? Value.Null);
     };
 
-    /// <summary>Reservoir sampling.</summary>
+    /// <summary>Reservoir sampling. Each value that takes a place is kept under that place, the newest first.</summary>
     private static Func<ReducerMemory, Reducer> Sample(string property, int size, Random random) => memory =>
     {
-        List<Value> sample = [];
-        long seen = 0;
+        (int list, long seen) = (memory.CreateList(), 0);
         return new Reducer(
             row =>
             {
-                if (row[property] is { IsNull: false } value && ++seen <= size)
+                if (row[property] is { IsNull: false } value && (++seen <= size ? seen - 1 : random.NextInt64(seen)) is var place && place < size)
                 {
-                    memory.Hold(value.Bytes);
-                    sample.Add(value);
-                }
-                else if (!row[property].IsNull && random.NextInt64(seen) is var place && place < size)
-                {
-                    memory.Hold(row[property].Bytes - sample[(int)place].Bytes);
-                    sample[(int)place] = row[property];
+                    memory.Add(list, Value.Of([place, -seen, value]));
                 }
             },
-            () => Value.Of(sample));
+            () => memory.Collect(memory.Read(list).DistinctBy(static taken => taken.List![0]).Select(static taken => taken.List![2])));
     };
 }

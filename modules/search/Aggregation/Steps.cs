@@ -12,7 +12,7 @@ internal abstract class Step(string name)
     public virtual bool IsPerRow => false;
 
     public static IAsyncEnumerable<Row> RunAll(IEnumerable<Step> steps, IAsyncEnumerable<Row> rows, QueryBudget budget) =>
-        steps.Aggregate(rows, (input, step) => step.RunAsync(input, budget));
+        steps.Aggregate(rows, (input, step) => step.RunAsync(input, budget)).Select(budget.Lists.Load);
 
     public abstract IAsyncEnumerable<Row> RunAsync(IAsyncEnumerable<Row> rows, QueryBudget budget);
 }

@@ -83,7 +83,10 @@ internal sealed class QueryCommands(IndexCatalog catalog, Coordinator coordinato
     private async Task<(IEnumerable<ShardSummary>, IEnumerable<Step>)> SearchAsync(Call call, RespWriter reply, CancellationToken cancellation)
     {
         var request = new SearchRequest(catalog.Current, call.Arguments);
-        (List<Row> rows, ShardSummary[] nodes) = await CollectAsync(RequestKind.Search, request.Plan, call, cancellation);
+        using GatheredRows gathered = await GatherAsync(RequestKind.Search, request.Plan, call, cancellation);
+        using QueryBudget budget = coordinator.CreateBudget(request.Plan.Timeout, cancellation);
+        List<Row> rows = await Coordinator.CollectAsync(gathered.Finish(request.Plan, budget), budget);
+        ShardSummary[] nodes = [.. gathered.Summaries];
         reply.SearchResults(request, Math.Min(nodes.Sum(static node => node.Matches), request.Plan.Selection.Query.Knn?.Count ?? long.MaxValue), rows);
         return (nodes, request.Plan.Steps);
     }
@@ -115,23 +118,33 @@ internal sealed class QueryCommands(IndexCatalog catalog, Coordinator coordinato
     {
         long startedAt = coordinator.Time.GetTimestamp();
         var request = new HybridRequest(catalog.Current, call.Arguments, ShardQueries.CreateRandom(coordinator.Time));
-        (List<Row> Rows, ShardSummary[] Nodes)[] parts = await Task.WhenAll(
-            CollectAsync(RequestKind.HybridText, request.Parts[0], call, cancellation), CollectAsync(RequestKind.HybridVector, request.Parts[1], call, cancellation));
+        using QueryBudget ofText = coordinator.CreateBudget(request.Parts[0].Timeout, cancellation);
+        using QueryBudget ofVector = coordinator.CreateBudget(request.Parts[1].Timeout, cancellation);
+        (IEnumerable<NumberedRow> Rows, ShardSummary[] Nodes)[] parts = await Task.WhenAll(
+            RankAsync(RequestKind.HybridText, request.Parts[0], call, ofText), RankAsync(RequestKind.HybridVector, request.Parts[1], call, ofVector));
+        ofText.Restart(cancellation);
+        ofVector.Restart(cancellation);
         using QueryBudget budget = coordinator.CreateBudget(request.Parts[0].Timeout, cancellation);
-        List<Row> fused = [.. request.Fuse(parts[0].Rows, parts[1].Rows)];
+        (IEnumerable<Row> fused, long count) = request.Fuse(parts[0].Rows, parts[1].Rows, budget);
         List<Row> rows = await Coordinator.CollectAsync(Step.RunAll(request.Steps, fused.ToAsyncEnumerable(), budget), budget);
-        reply.HybridResults(budget.Total ?? fused.Count, rows, coordinator.Time.GetElapsedTime(startedAt));
+        reply.HybridResults(budget.Total ?? count, rows, coordinator.Time.GetElapsedTime(startedAt));
         return (parts.SelectMany(static part => part.Nodes), []);
     }
 
     private Task<GatheredRows> GatherAsync(RequestKind kind, QueryPlan plan, Call call, CancellationToken cancellation) =>
         coordinator.GatherAsync(plan.Index, ShardRequest.Of(kind, plan.Index, call.Arguments, call.Access) with { IsProfiled = call.IsProfiled }, cancellation);
 
-    private async Task<(List<Row> Rows, ShardSummary[] Nodes)> CollectAsync(RequestKind kind, QueryPlan plan, Call call, CancellationToken cancellation)
+    /// <summary>The results of a part of FT.HYBRID with their ranks, in the order of their keys.</summary>
+    private async Task<(IEnumerable<NumberedRow> Rows, ShardSummary[] Nodes)> RankAsync(RequestKind kind, QueryPlan plan, Call call, QueryBudget budget)
     {
-        using GatheredRows gathered = await GatherAsync(kind, plan, call, cancellation);
-        using QueryBudget budget = coordinator.CreateBudget(plan.Timeout, cancellation);
-        return (await Coordinator.CollectAsync(gathered.Finish(plan, budget), budget), [.. gathered.Summaries]);
+        using GatheredRows gathered = await GatherAsync(kind, plan, call, budget.Cancellation);
+        QuerySort<NumberedRow> byKey = budget.CreateSort(HybridRequest.ByKey);
+        await foreach ((int rank, Row row) in gathered.Finish(plan, budget.Restart(budget.Cancellation)).Index())
+        {
+            byKey.Add(new NumberedRow(row, rank));
+        }
+
+        return (byKey.Drain(), [.. gathered.Summaries]);
     }
 
     private sealed record Call(string[] Arguments, KeyAccess Access, bool IsProfiled = false);

@@ -30,7 +30,7 @@ internal sealed class VectorSearch(IndexReader reader, VectorQuery query)
     public List<Hit> Nearest(IEnumerable<Hit> candidates)
     {
         List<Hit> nearest = [];
-        foreach (Candidate[] batch in candidates.Select(static hit => new Candidate(hit.Document, hit.Score)).Chunk(CountThatFits(Candidate.Bytes)))
+        foreach (Candidate[] batch in reader.Budget.Batch(candidates.Select(static hit => new Candidate(hit.Document, hit.Score)), Candidate.Bytes))
         {
             List<Neighbor> found = NearestIn(batch);
             reader.Budget.Hold(-Math.Max(0, nearest.Count + found.Count - query.Count) * NeighborBytes);
@@ -45,7 +45,7 @@ internal sealed class VectorSearch(IndexReader reader, VectorQuery query)
     /// <summary>If the documents are too many to hold, all vectors are compared instead, and a distance is computed again when it is needed.</summary>
     public (IEnumerable<Neighbor> Documents, DistanceOf Distances) Within(double radius)
     {
-        int countMax = CountThatFits(NeighborBytes);
+        int countMax = reader.Budget.CountThatFits(NeighborBytes);
         IEnumerable<Neighbor> all = ScanColumn().Where(one => one.Distance <= radius);
         List<Neighbor> first = _options.IsHnsw
             ? reader.Index.GraphOf(query.Field).SearchRange(Rows, query.Vector, radius, query.Epsilon, filter: null, reader.Budget.Step, countMax)
@@ -73,8 +73,6 @@ internal sealed class VectorSearch(IndexReader reader, VectorQuery query)
         nodes.Select(static node => node with { Id = GraphRows.DocumentOf(node.Id) }).DistinctBy(static node => node.Id);
 
     private bool IsInShare(ulong document) => reader.Share.Contains(IndexKeys.PartitionOf(document));
-
-    private int CountThatFits(int bytesEach) => (int)Math.Min(reader.Budget.StageBytes / bytesEach, int.MaxValue);
 
     private List<Neighbor> NearestIn(Candidate[] batch)
     {

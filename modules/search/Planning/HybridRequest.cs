@@ -76,37 +76,52 @@ internal sealed class HybridRequest
 
     private bool IsSorted { get; }
 
+    /// <summary>The order in which <see cref="Fuse"/> takes the results of a part, which are numbered by their rank.</summary>
+    public static Comparison<NumberedRow> ByKey { get; } = NumberedRow.Stable(static (left, right) => string.CompareOrdinal(left.Row.Key, right.Row.Key));
+
     /// <summary>Joins the results of both parts by key, by reciprocal rank or a weighted sum.</summary>
-    public IEnumerable<Row> Fuse(List<Row> byText, List<Row> byVector)
+    public (IEnumerable<Row> Rows, long Count) Fuse(IEnumerable<NumberedRow> byText, IEnumerable<NumberedRow> byVector, QueryBudget budget)
     {
         bool isL2 = Parts[1].Selection.Query.Vectors[0].Field.Vector!.Space.Metric == VectorMetric.L2;
-        OrderedDictionary<string, (Row Row, double Score)> fused = [];
-        void Add(Row row, int rank, double score, double? weight, string? name)
+        QuerySort<NumberedRow> fused = budget.CreateSort(NumberedRow.Stable((left, right) => IsSorted ? ArrangeStep.ByScore(left.Row, right.Row) : 0));
+        using IEnumerator<NumberedRow> texts = byText.GetEnumerator();
+        using IEnumerator<NumberedRow> vectors = byVector.GetEnumerator();
+        long count = 0;
+        for ((bool hasText, bool hasVector) = (texts.MoveNext(), vectors.MoveNext()); hasText || hasVector; count++)
         {
-            (Row first, double sum) = fused.TryGetValue(row.Key, out (Row, double) known) ? known : (row, 0);
-            fused[row.Key] = (first, sum + (weight * score ?? 1 / (_constant + rank + 1)));
-            if (name is not null)
+            // Among equals, the results of the text query come first.
+            bool isOfText = hasText && (!hasVector || string.CompareOrdinal(texts.Current.Row.Key, vectors.Current.Row.Key) <= 0);
+            NumberedRow first = isOfText ? texts.Current with { Arrival = long.MinValue + texts.Current.Arrival } : vectors.Current;
+            double sum = 0;
+            for (; hasText && texts.Current.Row.Key == first.Row.Key; hasText = texts.MoveNext())
             {
-                first[name] = score;
+                sum += Weigh(first.Row, texts.Current.Arrival, texts.Current.Row.Score, _weights?.Text, _textScoreName);
             }
+
+            for (; hasVector && vectors.Current.Row.Key == first.Row.Key; hasVector = vectors.MoveNext())
+            {
+                double distance = vectors.Current.Row.Distance;
+                sum += Weigh(first.Row, vectors.Current.Arrival, isL2 ? 1 / (1 + distance) : 1 - (distance / 2), _weights?.Vector, _vectorScoreName);
+            }
+
+            first.Row.Score = sum;
+            Array.ForEach(_fusedNames, name => first.Row[name] = sum);
+            fused.Add(first);
         }
 
-        foreach ((int rank, Row row) in byText.Index())
+        return (fused.Drain().Select(static one => one.Row), count);
+    }
+
+    /// <summary>Gives a row its score in one part, if that has a name.</summary>
+    /// <returns>The share of that part in the fused score.</returns>
+    private double Weigh(Row row, long rank, double score, double? weight, string? name)
+    {
+        if (name is not null)
         {
-            Add(row, rank, row.Score, _weights?.Text, _textScoreName);
+            row[name] = score;
         }
 
-        foreach ((int rank, Row row) in byVector.Index())
-        {
-            Add(row, rank, isL2 ? 1 / (1 + row.Distance) : 1 - (row.Distance / 2), _weights?.Vector, _vectorScoreName);
-        }
-
-        foreach ((Row row, double score) in IsSorted ? fused.Values.OrderByDescending(static one => one.Score) : fused.Values.AsEnumerable())
-        {
-            row.Score = score;
-            Array.ForEach(_fusedNames, name => row[name] = score);
-            yield return row;
-        }
+        return weight * score ?? 1 / (_constant + rank + 1);
     }
 
     private static ParsedQuery Plain(QueryOptions options, string text) =>

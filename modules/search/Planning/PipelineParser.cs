@@ -23,6 +23,7 @@ internal sealed class PipelineParser(IndexDefinition index, QueryOptions options
     private HashSet<string> _available = [];
     private bool _loadsAll;
     private bool _isGrouped;
+    private GroupStep? _group;
 
     /// <summary>As in Redis, SORTBY and LIMIT are one step wherever they stand between two GROUPBY.</summary>
     private ArrangeStep? _arrange;
@@ -97,6 +98,7 @@ internal sealed class PipelineParser(IndexDefinition index, QueryOptions options
     {
         string property = PropertyIn(argument);
         _used.Add(property);
+        _group?.NoteUse(property);
         if (_available.Add(property))
         {
             if (!_isGrouped && index.Find(property) is { Vector: null } field)
@@ -167,7 +169,7 @@ internal sealed class PipelineParser(IndexDefinition index, QueryOptions options
         {
             string[] keys = Array.ConvertAll(properties, Use);
             var step = new GroupStep(keys, reducers.ConvertAll(one => (one.Name, Reducers.Parse(one.Function, new Arguments(one.Arguments), Use, random))));
-            (_available, _isGrouped) = ([.. keys, .. reducers.Select(static one => one.Name)], true);
+            (_available, _isGrouped, _group) = ([.. keys, .. reducers.Select(static one => one.Name)], true, step);
             return step;
         });
     }

@@ -35,6 +35,13 @@ internal sealed class QueryBudget(TimeProvider time, IScratchSpace scratch, Time
     /// <summary>What a sort or a table of groups holds before it uses a scratch file.</summary>
     public long StageBytes { get; } = scratch.WorkingBytes / 2;
 
+    public SpilledLists Lists => field ??= new SpilledLists(this);
+
+    /// <summary>A cursor can be closed while it is being read.</summary>
+    public static bool IsOfFile(Exception e) => e is IOException or ObjectDisposedException;
+
+    public static QueryException FileFailure(Exception cause) => new($"ERR a temporary file of the query failed: {cause.Message}");
+
     public QueryBudget Restart(CancellationToken cancellation)
     {
         (_startedAt, Cancellation) = (time.GetTimestamp(), cancellation);
@@ -64,6 +71,19 @@ internal sealed class QueryBudget(TimeProvider time, IScratchSpace scratch, Time
     public QuerySort<T> CreateSort<T>(Comparison<T> order, long count = long.MaxValue)
         where T : ISortItem<T> => new(this, new ExternalSort<T>(order, count, StageBytes, CreateFile));
 
+    public int CountThatFits(int bytesEach) => (int)Math.Min(StageBytes / bytesEach, int.MaxValue);
+
+    /// <summary>Divides items into batches of <see cref="StageBytes"/>, and counts each while it is in use.</summary>
+    public IEnumerable<T[]> Batch<T>(IEnumerable<T> items, int bytesEach)
+    {
+        foreach (T[] batch in items.Chunk(CountThatFits(bytesEach)))
+        {
+            Hold((long)batch.Length * bytesEach);
+            yield return batch;
+            Hold(-(long)batch.Length * bytesEach);
+        }
+    }
+
     /// <summary>Deletes the scratch files. Any thread may call it, also while the query runs.</summary>
     public void Dispose()
     {
@@ -90,7 +110,7 @@ internal sealed class QueryBudget(TimeProvider time, IScratchSpace scratch, Time
     }
 
     /// <summary>The buffer is not disposed with the budget, so that closing a file never writes.</summary>
-    private BufferedStream CreateFile()
+    public BufferedStream CreateFile()
     {
         lock (_files)
         {

@@ -1,4 +1,3 @@
-using Marekvs.Abstractions.Hosting;
 using Marekvs.Abstractions.Records;
 
 namespace Marekvs.Modules.Search.Values;
@@ -15,9 +14,9 @@ internal sealed class QuerySort<T>(QueryBudget budget, ExternalSort<T> sort)
         {
             sort.Add(item);
         }
-        catch (Exception e) when (IsOfFile(e))
+        catch (Exception e) when (QueryBudget.IsOfFile(e))
         {
-            throw Failure(e);
+            throw QueryBudget.FileFailure(e);
         }
 
         Hold(Math.Max(_heldBytes, sort.HeldBytes));
@@ -41,11 +40,6 @@ internal sealed class QuerySort<T>(QueryBudget budget, ExternalSort<T> sort)
         }
     }
 
-    /// <summary>A cursor can be closed while it is being read.</summary>
-    private static bool IsOfFile(Exception e) => e is IOException or ObjectDisposedException;
-
-    private static QueryException Failure(Exception cause) => new($"ERR a temporary file of the query failed: {cause.Message}");
-
     private bool MoveNext(ref IEnumerator<T>? items)
     {
         budget.Step();
@@ -53,9 +47,9 @@ internal sealed class QuerySort<T>(QueryBudget budget, ExternalSort<T> sort)
         {
             return (items ??= sort.Complete().GetEnumerator()).MoveNext();
         }
-        catch (Exception e) when (IsOfFile(e))
+        catch (Exception e) when (QueryBudget.IsOfFile(e))
         {
-            throw Failure(e);
+            throw QueryBudget.FileFailure(e);
         }
     }
 

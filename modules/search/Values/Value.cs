@@ -6,12 +6,14 @@ using Marekvs.Abstractions.Resp;
 
 namespace Marekvs.Modules.Search.Values;
 
-/// <summary>Null, a number, a byte string or a list. The encoding is a tag (0 to 3, in that order) and the content.</summary>
+/// <summary>Null, a number, a byte string, a list, or the place of a list in <see cref="SpilledLists"/>. The encoding is a tag
+/// (0 to 4, in that order) and the content.</summary>
 internal readonly struct Value : IEquatable<Value>
 {
     private const int OverheadBytes = 48;
 
     private static readonly object NumberMark = new();
+    private static readonly object SpilledMark = new();
 
     private readonly object? _content;
     private readonly double _number;
@@ -28,12 +30,14 @@ internal readonly struct Value : IEquatable<Value>
 
     public Value[]? List => _content as Value[];
 
+    public long? SpilledAt => ReferenceEquals(_content, SpilledMark) ? (long)_number : null;
+
     public bool IsTrue => Number is { } number ? number != 0 : Text is { Length: > 0 } || List is { Length: > 0 };
 
     /// <summary>Its memory, about.</summary>
     public long Bytes => OverheadBytes + (List?.Sum(static item => item.Bytes) ?? 2L * (Text?.Length ?? 0));
 
-    private byte Tag => _content switch { null => 0, string => 2, Value[] => 3, _ => 1 };
+    private byte Tag => _content switch { null => 0, string => 2, Value[] => 3, _ => SpilledAt is null ? (byte)1 : (byte)4 };
 
     public static implicit operator Value(double number) => new(NumberMark, number);
 
@@ -42,6 +46,8 @@ internal readonly struct Value : IEquatable<Value>
     public static Value Of(bool truth) => truth ? 1 : 0;
 
     public static Value Of(IEnumerable<Value> items) => new(items.ToArray());
+
+    public static Value Spilled(long position) => new(SpilledMark, position);
 
     /// <summary>A total order: null, numbers, strings, lists.</summary>
     public static int Compare(Value left, Value right)
@@ -85,6 +91,8 @@ internal readonly struct Value : IEquatable<Value>
                 }
 
                 return new Value(items);
+            case 4:
+                return Spilled(reader.ReadInt64());
             default:
                 throw new RecordFormatException("not a value of the search module");
         }
@@ -111,6 +119,10 @@ internal readonly struct Value : IEquatable<Value>
         {
             writer.WriteLength(items.Length);
             Array.ForEach(items, item => item.Write(writer));
+        }
+        else if (SpilledAt is { } position)
+        {
+            writer.WriteInt64(position);
         }
     }
 

@@ -22,6 +22,10 @@ public sealed class SearchSpillTests
             "FT.AGGREGATE i * LOAD * SORTBY 1 @group LIMIT 2500 20",
             "FT.AGGREGATE i * GROUPBY 1 @group REDUCE COUNT 0 REDUCE TOLIST 1 @n REDUCE FIRST_VALUE 1 @n REDUCE QUANTILE 2 @n 0.5 REDUCE COUNT_DISTINCT 1 @n",
             "FT.AGGREGATE i * LOAD 1 tags APPLY split(@tags) AS t GROUPBY 1 @t REDUCE SUM 1 @n AS s SORTBY 2 @s DESC MAX 30",
+            "FT.AGGREGATE i * LOAD 1 tags APPLY @n%2 AS odd GROUPBY 1 @odd REDUCE TOLIST 1 @n REDUCE TOLIST 1 @tags SORTBY 2 @odd DESC MAX 1",
+            "FT.AGGREGATE i * GROUPBY 0 REDUCE TOLIST 1 @n AS all GROUPBY 1 @all REDUCE COUNT 0 LIMIT 2990 20",
+            "FT.AGGREGATE i * GROUPBY 0 REDUCE RANDOM_SAMPLE 2 @n 1000 AS some GROUPBY 1 @some GROUPBY 0 REDUCE COUNT 0",
+            "FT.HYBRID i SEARCH '@n:[0 2000]' VSIM @v 0070 KNN 2 K 2000 COMBINE RRF 2 WINDOW 2500 LOAD 2 @n @__score LIMIT 1500 20",
         ];
         string[] expected = Array.ConvertAll(queries, query => client.Ask(query));
 
@@ -30,7 +34,7 @@ public sealed class SearchSpillTests
         foreach ((string query, string reply) in queries.Zip(expected))
         {
             Assert.StartsWith("[", reply, query);
-            Assert.AreEqual(reply, client.Ask(query), query);
+            Assert.AreEqual(reply.Split("execution_time")[0], client.Ask(query).Split("execution_time")[0], query);
         }
 
         Assert.AreEqual(
