@@ -161,10 +161,22 @@ internal sealed class Recovery(
             }
             else
             {
-                _joins.Join(entry, record, dot.Stamp, isReplay: isOwn);
+                Join(entry, record, dot.Stamp, isOwn);
             }
 
             changes.Conclude(_joins.Effects, ChangeCause.Replay);
+        }
+    }
+
+    private void Join(KeyEntry entry, in JournalEntry.RecordEnumerator record, Stamp stamp, bool isOwn)
+    {
+        try
+        {
+            _joins.Join(entry, record, stamp, isReplay: isOwn);
+        }
+        catch (StorageException) when (entry.IsDamaged)
+        {
+            // Its elements are lost anyway, and only a running node can delete it.
         }
     }
 

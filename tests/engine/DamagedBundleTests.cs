@@ -127,6 +127,43 @@ public sealed class DamagedBundleTests
     }
 
     [TestMethod]
+    [DataRow(0, "EXISTS k")]
+    [DataRow(5000, "EXISTS k")]
+    [DataRow(0, "HSET k new v")]
+    [DataRow(5000, "HSET k new v")]
+    [DataRow(0, "SET k v")]
+    public async Task PeersDeadline_ThatPasses_StopsNeitherCheckpointsNorAStart(int delay, string then)
+    {
+        await using Sites sites = await OpenDamagedAsync();
+        sites.B.Run("PEXPIRE k 100");
+        sites.A.Advance(delay);
+        Succeeds(() => Sites.Pull(sites.A, sites.B));
+        Array.ForEach(sites.All, static site => site.Advance(5000));
+        sites.B.Run(then);
+        Succeeds(() => Sites.Pull(sites.A, sites.B));
+
+        await sites.A.CrashAsync();
+        await sites.A.Keyspace.CheckpointAsync();
+
+        sites.A.Run("DEL k");
+        Assert.AreEqual(ApplyOutcome.Applied, Sites.Pull(sites.A, sites.B));
+        await sites.A.ReopenAsync();
+    }
+
+    [TestMethod]
+    public async Task JournaledWrite_ToAKeyThatIsDamagedLater_DoesNotStopTheStart()
+    {
+        await using KeyspaceRunner runner = OpenStandalone();
+        await FillAsync(runner, Hash);
+        runner.Run("HSET k new v");
+        Damage(runner, Garble);
+
+        await runner.CrashAsync();
+
+        Assert.AreEqual(":1\r\n", runner.Run("DEL k"));
+    }
+
+    [TestMethod]
     public async Task Repair_DoesNotTakeItsElementsForDeleted()
     {
         await using Sites sites = await OpenDamagedAsync();
