@@ -33,7 +33,7 @@ public sealed class StagedTransactionTests
         ], "JSON.GET"),
         ["sketches"] = (
         [
-            "(BF.ADD|BF.EXISTS|CF.ADD|CF.DEL|CF.COUNT|PFADD|TDIGEST.ADD) (a|b) %", "(CMS.INITBYDIM (a|b) 20 3|TDIGEST.CREATE (a|b))",
+            "(BF.ADD|BF.EXISTS|CF.ADD|CF.DEL|CF.COUNT|PFADD|TOPK.ADD|TDIGEST.ADD) (a|b) %", "(CMS.INITBYDIM (a|b) 20 3|TOPK.RESERVE (a|b) 3 8 3 1|TDIGEST.CREATE (a|b))",
             "CMS.INCRBY (a|b) % #", "CMS.MERGE a 2 a b", "PFMERGE (a b|b a)", "PFCOUNT a b", "(COPY (a b|b a) REPLACE|DEL (a|b))",
         ], "DUMP"),
         ["large"] = (
