@@ -7,30 +7,74 @@ namespace Marekvs.Abstractions.Records;
 internal sealed class SortedRuns<T>(Stream file) : IDisposable
     where T : ISortItem<T>
 {
-    private readonly RecordWriter _item = new();
-    private readonly List<(long Offset, int Count)> _runs = [];
+    /// <summary>The reader of a run, and its place in the heap.</summary>
+    private const int RunBytes = 256;
 
-    internal void Add(List<T> sorted)
+    private readonly RecordWriter _item = new();
+    private readonly Queue<Run> _runs = [];
+    private long _end;
+
+    /// <param name="sorted">It may read other runs meanwhile.</param>
+    internal void Add(IEnumerable<T> sorted)
     {
-        _runs.Add((file.Position, sorted.Count));
+        (long offset, long count, long largest) = (_end, 0, 0);
         Span<byte> length = stackalloc byte[sizeof(int)];
         foreach (T item in sorted)
         {
+            _item.Clear();
             item.Write(_item);
             BinaryPrimitives.WriteInt32LittleEndian(length, _item.Length);
+            if (file.Position != _end)
+            {
+                file.Position = _end;
+            }
+
             file.Write(length);
             file.Write(_item.Written);
-            _item.Clear();
+            (_end, count, largest) = (_end + length.Length + _item.Length, count + 1, Math.Max(largest, item.Bytes));
         }
 
+        _item.Clear();
         file.Flush();
+        _runs.Enqueue(new Run(offset, count, RunBytes + largest));
     }
 
-    /// <summary>Yields the first items of all runs, and reads about <paramref name="bytesMax"/> ahead.</summary>
+    /// <summary>Yields the first items of all runs, and reads about <paramref name="bytesMax"/> ahead. A merge holds an item of each of its
+    /// runs, so too many runs are first merged in groups.</summary>
     internal IEnumerable<T> Merge(Comparison<T> order, long count, long bytesMax)
     {
+        for (long excess = _runs.Sum(static run => run.HeadBytes) - bytesMax; excess > 0 && _runs.Count > 2;)
+        {
+            List<Run> group = [_runs.Dequeue(), _runs.Dequeue()];
+            long bytes = group[0].HeadBytes + group[1].HeadBytes;
+            for (; _runs.Count > 1 && bytes + _runs.Peek().HeadBytes <= bytesMax; bytes += group[^1].HeadBytes)
+            {
+                group.Add(_runs.Dequeue());
+            }
+
+            Add(Merge(group, order, count, bytesMax));
+            excess -= bytes - group.Max(static run => run.HeadBytes);
+        }
+
+        return Merge([.. _runs], order, count, bytesMax);
+    }
+
+    public void Dispose()
+    {
+        try
+        {
+            file.Dispose();
+        }
+        catch (IOException)
+        {
+            // It has repeated a write whose failure was already thrown.
+        }
+    }
+
+    private IEnumerable<T> Merge(List<Run> runs, Comparison<T> order, long count, long bytesMax)
+    {
         var heads = new PriorityQueue<IEnumerator<T>, T>(Comparer<T>.Create(order));
-        _runs.ForEach(run => Advance(Read(run.Offset, run.Count, bytesMax / _runs.Count)));
+        runs.ForEach(run => Advance(Read(run.Offset, run.Count, bytesMax / runs.Count)));
         for (; count > 0 && heads.TryDequeue(out IEnumerator<T>? run, out T? item); count--)
         {
             yield return item;
@@ -46,18 +90,6 @@ internal sealed class SortedRuns<T>(Stream file) : IDisposable
         }
     }
 
-    public void Dispose()
-    {
-        try
-        {
-            file.Dispose();
-        }
-        catch (IOException)
-        {
-            // It has repeated a write whose failure was already thrown.
-        }
-    }
-
     private T ReadItem()
     {
         Span<byte> length = stackalloc byte[sizeof(int)];
@@ -68,7 +100,7 @@ internal sealed class SortedRuns<T>(Stream file) : IDisposable
         return T.Read(ref reader);
     }
 
-    private IEnumerator<T> Read(long offset, int count, long batchBytes)
+    private IEnumerator<T> Read(long offset, long count, long batchBytes)
     {
         var batch = new Queue<T>();
         while (count > 0)
@@ -88,4 +120,6 @@ internal sealed class SortedRuns<T>(Stream file) : IDisposable
             }
         }
     }
+
+    private readonly record struct Run(long Offset, long Count, long HeadBytes);
 }
