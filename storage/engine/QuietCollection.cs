@@ -54,8 +54,9 @@ internal sealed class QuietCollection(KeyspaceData data, JournalLog journal, Che
     /// <summary>Whether there is something to collect.</summary>
     public bool IsDue => _hasShrunk || _release is not null || HasGarbage;
 
-    private bool HasGarbage => IsHeapSmall && (_hasFreeSpace ||
-        data.PackCount - _packCount >= PackCountMin || Math.Abs(data.EntryBytes - _entryBytes) >= Math.Max(GrowthBytesMin, data.EntryBytes / 4));
+    /// <summary>Shrunken data has its <see cref="HeapRelease"/>, unless packing a load may be what has shrunk it.</summary>
+    private bool HasGarbage => IsHeapSmall && (data.PackCount - _packCount >= PackCountMin ||
+        (!_hasShrunk && (_hasFreeSpace || Math.Abs(data.EntryBytes - _entryBytes) >= Math.Max(GrowthBytesMin, data.EntryBytes / 4))));
 
     private long ResidentBytes => data.Shards.Sum(static shard => shard.ResidentBytes);
 
@@ -85,18 +86,16 @@ internal sealed class QuietCollection(KeyspaceData data, JournalLog journal, Che
             return;
         }
 
-        if (_hasShrunk)
+        if (!_hasShrunk)
+        {
+            (_nearPeakAt, _collectionAtShrink) = (time.GetTimestamp(), null);
+        }
+        else if (process.LastFullCollection != (_collectionAtShrink ??= process.LastFullCollection))
         {
             // The runtime may free regions by itself meanwhile; see HeapRelease.
-            if (process.LastFullCollection != (_collectionAtShrink ??= process.LastFullCollection))
-            {
-                process.CollectYoung(budgetBytes: 0);
-            }
-
-            return;
+            process.CollectYoung(budgetBytes: 0);
         }
 
-        (_nearPeakAt, _collectionAtShrink) = (time.GetTimestamp(), null);
         long seen = journal.End + data.Reads;
         if (isBusy || seen != _seen || data.IsAskedByPeer || !rounds.HasCaughtUp)
         {

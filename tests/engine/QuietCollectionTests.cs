@@ -64,6 +64,40 @@ public sealed class QuietCollectionTests
         Assert.IsTrue(rowsAtCollections.TrueForAll(rows => rows >= elements), "A checkpoint was still to come.");
     }
 
+    /// <summary>Packing the keys of a load shrinks the resident data as a mass delete does.</summary>
+    [TestMethod]
+    public async Task Load_ThatEndsBelowItsPeak_IsCollectedOnceTheNodeIsIdle()
+    {
+        using var directory = new TemporaryDirectory();
+        var modules = new ModuleTable([new BagModule(), new KeysModule()]);
+        var time = new FakeTimeProvider();
+        var heap = new RegionHeap(time, 40 << 20);
+        var options = new KeyspaceOptions
+        {
+            JournalDirectory = directory.Path,
+            SegmentBytes = 8 * 1024 * 1024,
+            RunsInline = true,
+            Room = new HeapRoom(1L << 30, () => 0, heap.Compact, time),
+            Process = heap,
+        };
+        await using Keyspace keyspace = Keyspace.Open(options, new SortedStore(), modules.Types, time, new Random(1), NullLogger.Instance);
+        var client = new KeyspaceConnection(1, keyspace, modules);
+        for (int i = 0; i < 30_000; i++)
+        {
+            client.Run($"BAG.PUT k{i} n v");
+            client.Run($"BAG.PUT b n{i} {new string('v', 700)}");
+        }
+
+        time.Advance(TimeSpan.FromMilliseconds(100));
+        client.Run("DEL b");
+        for (int tick = 0; tick < 100; tick++)
+        {
+            time.Advance(TimeSpan.FromMilliseconds(100));
+        }
+
+        Assert.AreEqual(1, heap.Compactions);
+    }
+
     [TestMethod]
     [DataRow(40, false, 0, DisplayName = "most regions are free")]
     [DataRow(40, true, 0, DisplayName = "the runtime frees them first")]
