@@ -197,6 +197,15 @@ public sealed class StagedTransactionTests
     }
 
     [TestMethod]
+    public async Task Value_WhoseDeadlineHasPassed_IsAbsentAtOnce()
+    {
+        await using KeyspaceRunner node = Open(Small);
+        node.Run("SET k old");
+        Assert.AreEqual("*4\r\n:1\r\n+OK\r\n$-1\r\n:1\r\n", node.Connection.RunTransaction(Split("SLICES none; SET k v EXAT 1; GET k; INCR k")));
+        Assert.AreEqual(":-1\r\n", node.Run("TTL k"));
+    }
+
+    [TestMethod]
     public async Task TemporaryKey_NeverReachesTheJournal()
     {
         await using KeyspaceRunner node = Open(Small);

@@ -130,6 +130,12 @@ internal abstract class StagedKeyspace(SlicedCall live) : KeyspaceCall
         StagedRow old = options.IsNew || (isSingle && kind.Merge is null) ? default : staged.Read(kind, element);
         bool isNew = isSingle ? staged.Type?.Kind != kind : old.Record is null;
         long deadline = !options.KeepDeadline ? options.Deadline : isSingle ? staged.Deadline : old.Record?.Deadline ?? Cell.NoDeadline;
+        if (EndsAtOnce(deadline))
+        {
+            Remove(key, kind, element);
+            return isNew;
+        }
+
         byte[] merged = kind.Merge is not null && old.Record is { } before ? MergedPayloads.Of(kind, before.Payload.Span, payload) : payload.ToArray();
         staged.Write(kind, element, old, new StagedRecord(merged, Counter: null, deadline, Dot));
         staged.SetDeadline(isSingle ? deadline : staged.Deadline);
@@ -158,7 +164,7 @@ internal abstract class StagedKeyspace(SlicedCall live) : KeyspaceCall
     }
 
     public override bool SetElementDeadline(Key key, RecordKind kind, ReadOnlySpan<byte> element, long deadline) =>
-        Change(key, kind, element, record => record with { Deadline = deadline });
+        Change(key, kind, element, record => EndsAtOnce(deadline) ? null : record with { Deadline = deadline });
 
     public override bool Remove(Key key, RecordKind kind, ReadOnlySpan<byte> element) =>
         _area.IsSingle(kind) ? Delete(key) : Change(key, kind, element, static _ => null);
@@ -179,7 +185,17 @@ internal abstract class StagedKeyspace(SlicedCall live) : KeyspaceCall
         return existed;
     }
 
-    public override void SetDeadline(Key key, long deadline) => Writing(key).SetDeadline(deadline);
+    public override void SetDeadline(Key key, long deadline)
+    {
+        if (EndsAtOnce(deadline))
+        {
+            Delete(key);
+        }
+        else
+        {
+            Writing(key).SetDeadline(deadline);
+        }
+    }
 
     public override void Copy(Key source, Key destination)
     {
