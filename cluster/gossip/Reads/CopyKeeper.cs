@@ -34,7 +34,7 @@ internal sealed class CopyKeeper(
         AdoptBlindWrites();
         while (table.UncachedReader?.TryTakeWritten(out KeyName written) == true)
         {
-            Adopt(written, now);
+            Adopt(written, now, options.DropAfterMilliseconds);
         }
 
         int left = options.CopiesPerTurn;
@@ -56,7 +56,7 @@ internal sealed class CopyKeeper(
         // Strays get the room that was just freed, or a flood of writes would keep them on disk.
         for (; left > 0 && table.HasRoom && strays.TryTake(now, out KeyName stray); left--)
         {
-            Adopt(stray, now);
+            Adopt(stray, now, options.DropStrayAfterMilliseconds);
         }
 
         if (left == 0 || drops == 0)
@@ -201,11 +201,13 @@ internal sealed class CopyKeeper(
     private bool IsUsedAgain(KeyLease lease, Grant grant) =>
         grant.Source is not null && lease.UsedAt > grant.Since + (options.RenewBeforeMilliseconds / 10);
 
-    private void Adopt(KeyName key, long now)
+    private void Adopt(KeyName key, long now, long keptMilliseconds)
     {
         if (table.HasRoom && table.Find(key.Name) is null)
         {
-            LookAt(table.GetOrAdd(key), now + options.DropAfterMilliseconds);
+            KeyLease lease = table.GetOrAdd(key);
+            lease.Use(now + keptMilliseconds - options.DropAfterMilliseconds);
+            LookAt(lease, now + keptMilliseconds);
         }
     }
 

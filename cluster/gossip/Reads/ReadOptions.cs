@@ -69,6 +69,9 @@ internal sealed record ReadOptions
     /// <summary>The same for a copy that holds only blind writes; the owners have normally confirmed them by then.</summary>
     public long DropBlindAfterMilliseconds { get; init; } = 3000;
 
+    /// <summary>The same for a copy that a sweep has found, and which may have been unused for a whole sweep.</summary>
+    public long DropStrayAfterMilliseconds => DropAfterMilliseconds / 4;
+
     /// <summary>The same while the lease table exceeds its capacity.</summary>
     public long EvictAfterMilliseconds => DropBlindAfterMilliseconds / 6;
 
@@ -121,8 +124,8 @@ internal sealed record ReadOptions
     /// <summary>Time between looks for copies that nobody remembers.</summary>
     public long SweepMilliseconds { get; init; } = 1000;
 
-    /// <summary>Partitions looked through at once.</summary>
-    public int SweepPartitions { get; init; } = 16;
+    /// <summary>Partitions looked through at once: all of them in 64 s.</summary>
+    public int SweepPartitions { get; init; } = 64;
 
     /// <summary>A call that has not run so long after it asked for a fence is refused: sooner than a node that has sent
     /// it here would be in doubt.</summary>

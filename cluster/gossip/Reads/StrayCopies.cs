@@ -12,7 +12,7 @@ internal sealed class StrayCopies(IReplica replica, ReadOptions options, LeaseTa
     private const int PageBytes = 64 * 1024;
 
     /// <summary>How much faster the sweep goes while there are more copies than the table tracks, so that some must be strays.</summary>
-    private const int SpeedUp = 16;
+    private const int SpeedUp = 4;
 
     private readonly Queue<KeyName> _found = new();
     private IEnumerator<KeyName>? _rest;

@@ -51,4 +51,24 @@ public sealed class StrayCopyTests
         sites.Advance(116_000);
         Assert.AreEqual(0, sites.Copier.Copies);
     }
+
+    /// <summary>The table has more entries than there are copies, so their number does not reveal the strays. The rest of two
+    /// minutes is for the checkpoint and the compaction.</summary>
+    [TestMethod]
+    public async Task Copies_BesideLeasesOfMissingKeys_GoWithinNinetySeconds()
+    {
+        await using var sites = new Sites(new ReadOptions { RecentKeysMax = 0 });
+        sites.Follow(1, 3);
+        sites.Advance(1500);
+        sites.Run("MSET " + string.Join(' ', Enumerable.Range(0, 100).Select(i => $"key{i} v")));
+        sites.Follow(1, 2);
+        sites.Advance(4000);
+        for (long end = sites.Now + 86_000; sites.Now < end; sites.Advance(Math.Min(20_000, (int)(end - sites.Now))))
+        {
+            sites.Run("MGET " + string.Join(' ', Enumerable.Range(0, 200).Select(i => $"{{missing}}{i}")));
+            Assert.IsGreaterThanOrEqualTo(200, sites.Copier.Reads.Table.Count);
+        }
+
+        Assert.AreEqual(0, sites.Copier.Copies);
+    }
 }
