@@ -1,4 +1,3 @@
-using Marekvs.Abstractions.Crdt;
 using Marekvs.Storage.Engine.Causality;
 using Marekvs.Storage.Engine.Execution;
 using Marekvs.Storage.Engine.Resident;
@@ -7,8 +6,8 @@ namespace Marekvs.Storage.Engine.Replication;
 
 /// <summary>Prepares a peer's delete of a large collection in which many elements survive, or a blind write over many counters.
 /// Joining it would hold all that it removes in memory, so that is removed first, in steps.</summary>
-/// <remarks>A delete removes only applied writes, which need no tombstone; nor do those of a cached key, which takes one update at a time.
-/// The steps are not journaled. A checkpoint follows them, so a replay of the delete finds as little to remove as the join does.</remarks>
+/// <remarks>The steps leave no tombstones: if a write that they remove arrives again, the delete removes or filters it.
+/// They are not journaled. A checkpoint follows them, so a replay of the delete finds as little to remove as the join does.</remarks>
 internal sealed class DeleteSweep(
     KeyspaceData data, CausalContext context, ShardLocks locks, ColdReader reader, Tombstones tombstones, ChangeCommit commit,
     MemoryWaits waits, ApplyLock applyLock, Action checkpoint)
@@ -85,14 +84,8 @@ internal sealed class DeleteSweep(
         }
 
         section.BeginScan();
-        var settled = new VersionVector();
-        foreach ((Origin origin, Stamp applied) in (context.Presence.IsHeld(entry.Partition) ? context.AppliedIn(entry.Partition) : scan.Delete).Entries)
-        {
-            settled.Raise(origin, Stamp.Min(applied, scan.Delete[origin]));
-        }
-
         List<StoredElement> records = _ranges.ReadToRemove(entry, from, _ranges.PreloadedEnd(entry, from), StepBytes, out byte[]? next);
-        ILookup<bool, StoredElement> isCovered = records.Where(record => !_ranges.IsOther(record.Suffix)).ToLookup(record => record.State.Cleared(settled).IsEmpty);
+        ILookup<bool, StoredElement> isCovered = records.Where(record => !_ranges.IsOther(record.Suffix)).ToLookup(record => record.State.Cleared(scan.Delete).IsEmpty);
         try
         {
             foreach ((byte[] suffix, RecordState state) in isCovered[true])
@@ -121,7 +114,5 @@ internal sealed class DeleteSweep(
         return next;
     }
 
-    private bool IsCurrent(KeyEntry entry) =>
-        entry is { IsDropped: false, Elements: not null } && !data.Unswept.IsStale(entry) &&
-        (context.Presence.IsHeld(entry.Partition) || !context.Presence.IsWhole(entry.Partition));
+    private bool IsCurrent(KeyEntry entry) => entry is { IsDropped: false, Elements: not null } && !data.Unswept.IsStale(entry);
 }

@@ -109,6 +109,41 @@ public sealed class ConcurrentDeleteTests : IAsyncDisposable
         _sites.AssertSame();
     }
 
+    /// <summary>Members that repair has brought ahead of the vector have no tombstone until the delete is joined.</summary>
+    [TestMethod]
+    [DataRow(true, false, true)]
+    [DataRow(true, true, false)]
+    [DataRow(false, true, true)]
+    public async Task Delete_InAMovingPartition_OrOfMembersThatCameEarly_StaysWithinTheBudget(bool isMoving, bool cameEarly, bool crashes)
+    {
+        Sites.Pull(B, A);
+        Add(A, "early", cameEarly ? Members : 0);
+        Join(B, A, new VersionVector());
+        Add(B, "new", Added);
+        await B.Keyspace.ReloadAsync();
+        if (isMoving)
+        {
+            _ = new FakeLeases(copier: B, owner: A, isHolding: true);
+            Assert.IsTrue(Sites.Of(B).Holdings.Detach([Partition]));
+            Assert.IsTrue(B.Keyspace.Context.Presence.IsWhole(Partition));
+        }
+
+        A.Run("DEL z");
+        VersionVector deleted = Sites.Of(A).Partitions.AppliedIn(Partition);
+        long peak = 0;
+        ((SortedStore)B.Store).AfterCommit = () => peak = Math.Max(peak, B.Keyspace.Data.Shards[0].ResidentBytes);
+
+        Assert.AreEqual(ApplyOutcome.Applied, Sites.Of(B).Partitions.Join(
+            Partition, RemovalChunks.Write(new PendingClear(Partition, [.. "z"u8], new ClearVector(deleted), deleted.Newest)), new VersionVector()));
+
+        ((SortedStore)B.Store).AfterCommit = null;
+        Assert.IsLessThan(3 * Budget, Math.Max(peak, B.Keyspace.Data.Shards[0].ResidentBytes));
+        await (crashes ? CrashAsync(B) : Task.CompletedTask);
+        Assert.IsTrue(Sites.Of(B).Holdings.Hold([Partition]));
+        Sites.Pull(B, A);
+        Assert.AreEqual(Resp.Integer(Added), B.Run("ZCARD z"));
+    }
+
     /// <summary>One change would hold an undo step per element. Each step of a sweep raises the key's version.</summary>
     [TestMethod]
     public void Delete_OfAResidentKeyWithManyConcurrentElements_GoesInSteps()
