@@ -186,6 +186,50 @@ public sealed class WriteBackpressureTests : IDisposable
         Assert.AreEqual((1L, 0L), (whileHeld, runner.Keyspace.Data.Keys));
     }
 
+    /// <summary>On a full disk, the checkpoint may fit only once those keys are gone.</summary>
+    [TestMethod]
+    public async Task Expiry_WhileCheckpointsFail_FreesKeysInMemory()
+    {
+        await using var runner = new KeyspaceRunner(new RunnerSettings(Shards: 1, MemoryMax: Megabyte), _store, new StringsModule());
+        _store.FailsCommits = true;
+        for (int i = 0; i < 3000; i++)
+        {
+            await runner.Connection.Start($"SET k{i} {new string('v', 1000)} PX 1000");
+        }
+
+        runner.Advance(2000);
+        await runner.Keyspace.TickAsync();
+
+        _store.FailsCommits = false;
+        Assert.AreEqual(0, runner.Keyspace.Data.Keys);
+        Assert.IsLessThan(Megabyte, runner.Keyspace.Data.Shards[0].ResidentBytes);
+    }
+
+    /// <summary>Until the store has its removal, a small key takes more memory than before.</summary>
+    [TestMethod]
+    public async Task Expiry_WhileCheckpointsFail_TakesBoundedMemory()
+    {
+        await using KeyspaceRunner runner = Open();
+        await WriteAsync(runner, "MSET", "k# 1");
+        await runner.Keyspace.CheckpointAsync();
+        for (int i = 0; i < Rows; i++)
+        {
+            runner.Run($"SET k{i} 2 PX 1000");
+        }
+
+        (_store.FailsCommits, runner.Keyspace.Data.Memory.BytesMax) = (true, Megabyte);
+        await runner.Keyspace.TickAsync();
+        runner.Advance(2000);
+        long before = runner.Keyspace.Data.Shards[0].ResidentBytes;
+        for (int tick = 0; tick < 20; tick++)
+        {
+            await runner.Keyspace.TickAsync();
+        }
+
+        _store.FailsCommits = false;
+        Assert.IsLessThan(before + Megabyte, runner.Keyspace.Data.Shards[0].ResidentBytes);
+    }
+
     private static string Command(string start, string element, int first) =>
         $"{start} {string.Join(' ', Enumerable.Range(first, RowsPerCommand).Select(i => element.Replace("#", $"{i}", StringComparison.Ordinal)))}";
 

@@ -36,6 +36,9 @@ internal sealed class Reaper(
     private readonly List<(Shard Shard, KeyEntry Entry)> _kept = [];
     private long _checkpoints;
 
+    // The memory that removals have taken, less what they have freed, since the last round that was not short of it.
+    private long _grownBytes;
+
     // While it does, only a few deadline rows are read between scans, for other databases and for elements.
     private bool _scanPays;
 
@@ -50,7 +53,7 @@ internal sealed class Reaper(
         bool isBehind = false;
         try
         {
-            isBehind = !AwaitsCheckpoint() && await RunRoundAsync().ConfigureAwait(false);
+            isBehind = await RunRoundAsync(readsStore: !AwaitsCheckpoint()).ConfigureAwait(false);
         }
         finally
         {
@@ -59,7 +62,7 @@ internal sealed class Reaper(
     }
 
     /// <returns>See <see cref="IsBehind"/>.</returns>
-    private async Task<bool> RunRoundAsync()
+    private async Task<bool> RunRoundAsync(bool readsStore)
     {
         // Up to here every node has seen what might have prolonged a life.
         long now = context.ReapedThrough;
@@ -71,10 +74,10 @@ internal sealed class Reaper(
             isMoreDue = false;
             foreach (Shard shard in data.Shards)
             {
-                isMoreDue |= ReapQueued(shard, now);
+                isMoreDue |= (readsStore || _grownBytes < data.Memory.WorkingBytes) && ReapQueued(shard, now);
             }
 
-            reached = data.HasUnqueuedKeys ? ReapCold(now) : null;
+            reached = readsStore && data.HasUnqueuedKeys ? ReapCold(now) : null;
             isMoreDue |= reached is not null;
         }
         while (isMoreDue && context.Times.ElapsedMilliseconds < end);
@@ -88,10 +91,11 @@ internal sealed class Reaper(
         }
 
         _kept.Clear();
+        _grownBytes = readsStore ? 0 : _grownBytes;
         foreach ((Shard shard, KeyEntry entry) in _incomplete)
         {
             // Calls do not reap a paged collection, so this has to keep up with its writers.
-            for (long version = -1, batches = 0; version != entry.Version && batches < PagedBatchesMax; batches++)
+            for (long version = -1, batches = 0; readsStore && version != entry.Version && batches < PagedBatchesMax; batches++)
             {
                 version = entry.Version;
                 await ReapPagedAsync(shard, entry, now).ConfigureAwait(false);
@@ -102,8 +106,9 @@ internal sealed class Reaper(
         return now - reached > Limits.ExpiryLagMilliseconds;
     }
 
-    /// <summary>What is removed from the store stays in memory until the next checkpoint, so a node that is short of memory runs one round
+    /// <summary>What is removed from the store stays in memory until the next checkpoint, so a node that is short of memory reads it in one round
     /// per checkpoint. Writes wait earlier, or they would starve expiry.</summary>
+    /// <remarks>Keys in memory still go, while that takes less than the working memory. On a full disk, the checkpoint may depend on it.</remarks>
     private bool AwaitsCheckpoint()
     {
         (long last, _checkpoints) = (_checkpoints, data.Checkpoints.Completed);
@@ -124,7 +129,7 @@ internal sealed class Reaper(
         {
             EngineCall call = calls[shard.Index];
             call.Begin(Moment.At(now), default, readOnly: false, _ticket);
-            int left = BatchMax;
+            (int left, long bytes) = (BatchMax, shard.ResidentBytes);
             for (; left > 0 && TryFindDue(shard, now, out KeyEntry? entry); left--)
             {
                 if (entry is null)
@@ -147,6 +152,7 @@ internal sealed class Reaper(
                 }
             }
 
+            _grownBytes += shard.ResidentBytes - bytes;
             call.Notices.Tell(call.Session, hasFlushed: false);
             return left == 0;
         }
