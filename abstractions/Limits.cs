@@ -111,6 +111,9 @@ public static class Limits
     /// <summary>The free disk space that files with spilled client buffers must leave.</summary>
     public const int SpillFreeDiskBytesMin = 1024 * 1024 * 1024;
 
+    /// <summary>A node with less data preallocates no disk space for deletes, which would free little.</summary>
+    public const int BallastDataBytesMin = 32 * 1024 * 1024;
+
     /// <summary>Open files with spilled client buffers. More could leave the store without file descriptors.</summary>
     public const int SpillFilesMax = 2048;
 

@@ -29,6 +29,8 @@ internal sealed class MeteredStore(IStore inner, StoreObservers meters) : IStore
 
     public bool IsReclaiming => inner.IsReclaiming;
 
+    public bool IsWriting => inner.IsWriting;
+
     public bool CanLoad => inner.CanLoad;
 
     public byte[]? Get(ReadOnlySpan<byte> key)

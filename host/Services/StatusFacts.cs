@@ -56,6 +56,10 @@ internal static class StatusFacts
         {
             Section = "persistence",
         },
+        new("journal.ballastBytes", "journal_ballast_bytes", "Disk space preallocated for deletes.", s => s.Keyspace.BallastBytes)
+        {
+            Section = "persistence",
+        },
         new("journal.unsyncedBytes", "journal_unsynced_bytes", "Journal bytes not yet synced to disk.",
             s => s.Keyspace.UnsyncedBytes)
         {

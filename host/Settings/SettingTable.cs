@@ -401,6 +401,10 @@ internal static class SettingTable
         "journal.checkpoint", "MAREKVS_CHECKPOINT_BYTES", "256mb", Bytes,
         "Start a checkpoint early when the journal has grown by this much.");
 
+    public static readonly Setting<bool> HoldsBallast = new(
+        "journal.ballast", "MAREKVS_BALLAST", "true", TrueOrFalse,
+        "Preallocate the disk space that deletes need, so that no other program can take it.");
+
     public static readonly Setting<MemorySize> MemoryLimit = new(
         "memory.limit", "MAREKVS_MEMORY_LIMIT", "0", Memory,
         "Memory for the whole process, in bytes or percent of RAM; at least 192mb. 0: the container's limit, if there is one.");
@@ -545,7 +549,7 @@ internal static class SettingTable
         IdempotencySeconds, IdempotentIdsMax,
         ReplicaOf, MasterUser, MasterPassword, MasterDatabase, IsReplicaReadOnly, BacklogBytes,
         ClientsMax, IdleSeconds, BulkBytesMax, QueryBufferMax, TrackedKeysMax, OutputBytesMax, ClientMemoryMax, Events, RemoteEvents,
-        Sync, SyncIntervalMs, SegmentBytes, CheckpointSeconds, CheckpointBytes,
+        Sync, SyncIntervalMs, SegmentBytes, CheckpointSeconds, CheckpointBytes, HoldsBallast,
         ArchiveLocation, ArchiveIntervalMs, S3Region, S3AccessKey, S3SecretKey, S3Secrets, S3IsVirtualHosted, S3Proxy,
         Policy, DataMax, Samples, LogFactor, DecayMinutes,
         MemoryLimit, MemoryMax, ResidentElements, ReaderThreads, ScrubRecords,

@@ -163,6 +163,7 @@ internal sealed class Node : IAsyncDisposable
             Sync = settings.Get(SettingTable.Sync),
             SyncInterval = TimeSpan.FromMilliseconds(settings.Get(SettingTable.SyncIntervalMs)),
             SegmentBytes = (int)settings.Get(SettingTable.SegmentBytes),
+            HoldsDiskReserve = settings.Get(SettingTable.HoldsBallast),
             CheckpointInterval = settings.CheckpointIntervals.Usual,
             CheckpointIntervalUnderLoad = settings.CheckpointIntervals.UnderLoad,
             CheckpointBytes = settings.Get(SettingTable.CheckpointBytes),

@@ -47,6 +47,9 @@ public sealed class KeyspaceOptions
     /// <summary>Bytes of one journal segment.</summary>
     public int SegmentBytes { get; init; } = 64 * 1024 * 1024;
 
+    /// <summary>Whether the disk space that deletes need is preallocated, so that no other program can take it.</summary>
+    public bool HoldsDiskReserve { get; init; }
+
     /// <summary>A checkpoint begins at least this often while there is something to write.</summary>
     public TimeSpan CheckpointInterval { get; init; } = TimeSpan.FromSeconds(5);
 

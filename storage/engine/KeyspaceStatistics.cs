@@ -57,6 +57,9 @@ public sealed record KeyspaceStatistics
     /// <summary>Journal segments on disk.</summary>
     public long JournalSegments { get; init; }
 
+    /// <summary>The disk space that is preallocated for deletes.</summary>
+    public long BallastBytes { get; init; }
+
     /// <summary>Bytes appended but not yet synced.</summary>
     public long UnsyncedBytes { get; init; }
 

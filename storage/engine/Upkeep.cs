@@ -53,7 +53,7 @@ internal sealed class Upkeep : IDisposable
             Here(journal.RetryPrepare), Here(tasks.Arrivals.RunAgain), Here(Forget), Here(tasks.Tombstones.Sweep),
             Here(tasks.Partitions.Sweep), Here(tasks.Learner.LearnIfDue), Here(LayToRest), Here(ReviewEviction),
             () => runsInline ? ReapAsync() : Task.Run(ReapAsync), Here(tasks.Modules.Tick), Here(tasks.Garbage.Sweep), Here(tasks.Scrub.Work));
-        _checkpoints = new BackgroundRounds(logger, rounds.RunDueAsync, Here(rounds.ReclaimIfDue));
+        _checkpoints = new BackgroundRounds(logger, rounds.RunDueAsync, Here(rounds.ReclaimIfDue), Here(rounds.HoldReserve));
         _flushes = new BackgroundRounds(logger, tasks.Flushes.SweepAllAsync);
         _collection = collection;
     }

@@ -136,6 +136,8 @@ internal sealed class RocksDbStore : IStore
 
     public bool IsReclaiming => _reclaimer.IsBusy;
 
+    public bool IsWriting => IsReclaiming || _db.IsWriting;
+
     public bool CanLoad => true;
 
     /// <summary>The failures that stop writes. A compaction that runs out of space does not.</summary>

@@ -44,6 +44,9 @@ public interface IStore : IDisposable
     /// <summary>Whether what <see cref="Reclaim"/> has begun goes on.</summary>
     bool IsReclaiming => false;
 
+    /// <summary>Whether it writes files in the background, and so needs free space.</summary>
+    bool IsWriting => IsReclaiming;
+
     /// <summary>Whether it has <see cref="Load"/>.</summary>
     bool CanLoad => false;
 

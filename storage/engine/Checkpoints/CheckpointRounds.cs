@@ -39,6 +39,9 @@ internal sealed class CheckpointRounds(
     /// <summary>And dirty blocks that take one in so many bytes of memory: the round then ends before writes have to wait for it.</summary>
     private const int DirtyShare = 3;
 
+    /// <summary>About what a checkpoint writes for a key that has expired, which the journal does not show.</summary>
+    private const long DirtyKeyBytes = 64;
+
     /// <summary>The store is made durable while nothing is written once the journal is so far ahead of it: it lets go
     /// of what it holds in memory, and the next start has little to replay.</summary>
     private const long AheadMaxWhenQuiet = 8L * 1024 * 1024;
@@ -52,6 +55,9 @@ internal sealed class CheckpointRounds(
 
     /// <summary>How long a round waits at least.</summary>
     private static readonly TimeSpan GrowthInterval = TimeSpan.FromSeconds(1);
+
+    /// <summary>Measuring the disk's reserve lists the store's files, so it is done at most this often, and only after a change.</summary>
+    private static readonly TimeSpan ReserveInterval = TimeSpan.FromSeconds(1);
 
     /// <summary>Deletes within this time share one compaction.</summary>
     private static readonly TimeSpan ReclaimInterval = TimeSpan.FromSeconds(20);
@@ -75,8 +81,11 @@ internal sealed class CheckpointRounds(
     private long _releasedTo;
     private long? _reclaiming;
     private long _reclaimedAt = time.GetTimestamp();
+    private (long Bytes, long At) _reserve = (0, time.GetTimestamp());
+    private (long End, long Flushed, long Stored) _measured;
     private long? _outOfSpaceAt;
     private bool _wasTight;
+    private volatile bool _isFailing;
     private long _failures;
     private long _lastAt = time.GetUtcNow().ToUnixTimeMilliseconds();
     private long _endedAt = time.GetTimestamp();
@@ -199,6 +208,24 @@ internal sealed class CheckpointRounds(
         Between(store.ReclaimDeleted);
     }
 
+    /// <summary>Keeps the disk's reserve from other programs, except while the store needs it.</summary>
+    public void HoldReserve()
+    {
+        if (time.GetElapsedTime(_reserve.At) >= ReserveInterval && _measured != (journal.End, _flushedTo, store.SizeBytes))
+        {
+            _measured = (journal.End, _flushedTo, store.SizeBytes);
+            _reserve = (journal.Room.MeasureReserve(journal.End - _flushedTo), time.GetTimestamp());
+        }
+
+        if (_reserve.Bytes > 0 && (IsRunning || store.IsWriting))
+        {
+            journal.Room.ReleaseBallastIfShort();
+        }
+
+        // A checkpoint may need more than was estimated.
+        journal.Room.HoldBallast(_isFailing ? 0 : _reserve.Bytes);
+    }
+
     /// <summary>Runs one, after the one that is under way.</summary>
     /// <param name="flush">Also makes it durable.</param>
     /// <param name="cancellation">Gives up waiting.</param>
@@ -211,10 +238,12 @@ internal sealed class CheckpointRounds(
             Task round = pace.RunsInline ? RunTimed(flush) : Task.Run(() => RunTimed(flush), CancellationToken.None);
             await round.ConfigureAwait(false);
             data.Checkpoints.Complete();
+            _isFailing = false;
         }
         catch (Exception e) when (e is StorageException or IOException)
         {
             Interlocked.Increment(ref _failures);
+            _isFailing = true;
             if (e is StorageException failure)
             {
                 ReopenIfNeeded(failure);
@@ -286,6 +315,7 @@ internal sealed class CheckpointRounds(
     /// <exception cref="StorageException">The store failed; nothing is lost.</exception>
     public void Run(long? watermark, Action<Action>? atOnce = null)
     {
+        journal.Room.ReleaseBallastForCheckpoint(journal.End - _flushedTo + (data.DirtyKeys * DirtyKeyBytes));
         Volatile.Write(ref _keys, data.Keys);
         bool isStored = false;
         data.Moves.BeginCheckpoint(partition => data.ShardOf(partition).Lock);
@@ -318,6 +348,7 @@ internal sealed class CheckpointRounds(
     {
         try
         {
+            journal.Room.ReleaseBallastIfShort();
             store.Reclaim();
         }
         catch (StorageException e) when (e.HoldsUnwritten)

@@ -24,7 +24,7 @@ internal static partial class CopyOnWrite
     public static void Avoid(string directory, ILogger logger)
     {
         string format = FormatOf(directory);
-        if (format is not (Btrfs or "zfs" or "bcachefs") || (format == Btrfs && TryWriteInPlace(directory)))
+        if (format == Btrfs ? TryWriteInPlace(directory) : ReservesSpace(directory))
         {
             return;
         }
@@ -34,6 +34,9 @@ internal static partial class CopyOnWrite
             "crash instead of refusing writes. Keep space free, or put the data directory on ext4 or XFS.",
             directory, format);
     }
+
+    /// <summary>Whether preallocating a file keeps others from taking its space.</summary>
+    public static bool ReservesSpace(string directory) => FormatOf(directory) is not ("zfs" or "bcachefs");
 
     private static string FormatOf(string directory)
     {

@@ -46,6 +46,7 @@ internal sealed class JournalLog : IDisposable
     private readonly Queue<JournalSegment> _released = [];
     private readonly AutoResetEvent _prepareNext = new(initialState: false);
     private readonly Thread? _preparer;
+    private readonly Ballast? _ballast;
 
     // Replaced under the append lock, and read without it.
     private volatile JournalSegment[] _segments;
@@ -71,6 +72,7 @@ internal sealed class JournalLog : IDisposable
         ILogger logger,
         FileSync? syncFile,
         bool preparesAhead,
+        bool holdsReserve,
         List<JournalSegment> segments,
         long end,
         ulong sequence)
@@ -84,7 +86,8 @@ internal sealed class JournalLog : IDisposable
         _current = segments[^1];
         _end = _ownEnd = end;
         Stored = end;
-        Room = new DiskRoom(() => DiskRoom.FreeBytesOf(directory), () => _current.End - Stored, segmentBytes);
+        _ballast = holdsReserve ? Ballast.TryCreate(directory) : null;
+        Room = new DiskRoom(() => DiskRoom.FreeBytesOf(directory), () => _current.End - Stored, segmentBytes, _ballast);
         _synced = Math.Min(end, segments.Max(segment => segment.Synced));
         _sequence = sequence;
         if (preparesAhead)
@@ -158,6 +161,7 @@ internal sealed class JournalLog : IDisposable
     /// <param name="syncFile">Syncs a file; <see cref="DiskSync"/> when not given.</param>
     /// <param name="preparesAhead">Whether a thread makes segments before they are needed. Without it each is made when the
     /// last is full, so that a simulation can be repeated.</param>
+    /// <param name="holdsReserve">See <see cref="KeyspaceOptions.HoldsDiskReserve"/>.</param>
     /// <exception cref="JournalException">Damage, with what to do.</exception>
     /// <exception cref="IOException">The disk takes nothing.</exception>
     public static JournalLog Open(
@@ -167,7 +171,8 @@ internal sealed class JournalLog : IDisposable
         bool repair,
         ILogger logger,
         FileSync? syncFile = null,
-        bool preparesAhead = true)
+        bool preparesAhead = true,
+        bool holdsReserve = false)
     {
         Directory.CreateDirectory(directory);
         CopyOnWrite.Avoid(directory, logger);
@@ -177,14 +182,14 @@ internal sealed class JournalLog : IDisposable
         {
             var first = JournalSegment.Create(directory, identity, 0, 1, segmentBytes);
             return new JournalLog(
-                directory, segmentBytes, logger, syncFile, preparesAhead, [first], JournalSegment.HeaderBytes, 0);
+                directory, segmentBytes, logger, syncFile, preparesAhead, holdsReserve, [first], JournalSegment.HeaderBytes, 0);
         }
 
         try
         {
             (long end, ulong sequence) = JournalRecovery.FindEnd(segments, repair, logger);
             var journal = new JournalLog(
-                directory, segmentBytes, logger, syncFile, preparesAhead, segments, end, sequence);
+                directory, segmentBytes, logger, syncFile, preparesAhead, holdsReserve, segments, end, sequence);
             try
             {
                 journal.WriteAnew();
@@ -503,6 +508,7 @@ internal sealed class JournalLog : IDisposable
         }
 
         _prepareNext.Dispose();
+        _ballast?.Dispose();
     }
 
     /// <summary>Has everything written again that was appended before the journal was opened and never confirmed: the
@@ -600,6 +606,7 @@ internal sealed class JournalLog : IDisposable
         {
             if (next is null)
             {
+                Room.ReleaseBallastIfShort(wanted);
                 next = JournalSegment.Create(_directory, Identity, _current.End, _sequence + 1, wanted);
             }
             else
@@ -663,6 +670,7 @@ internal sealed class JournalLog : IDisposable
         JournalSegment made;
         try
         {
+            Room.ReleaseBallastIfShort();
             made = JournalSegment.Prepare(_directory, JournalSegment.PreparedName, _segmentBytes);
         }
         catch (IOException e)

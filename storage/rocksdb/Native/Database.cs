@@ -52,6 +52,9 @@ internal sealed unsafe class Database : IDisposable
     /// <summary>The size of the finished files, including those that only open scans still use.</summary>
     public long FileBytes => long.Parse(GetProperty("rocksdb.total-sst-files-size"), CultureInfo.InvariantCulture);
 
+    /// <summary>Whether a compaction runs, or a write buffer has yet to be flushed, also after a failure.</summary>
+    public bool IsWriting => GetProperty("rocksdb.num-running-compactions") != "0" || GetProperty("rocksdb.num-immutable-mem-table") != "0";
+
     public int LevelZeroFiles => int.Parse(GetProperty("rocksdb.num-files-at-level0"), CultureInfo.InvariantCulture);
 
     /// <summary>The level that level 0 is merged into.</summary>

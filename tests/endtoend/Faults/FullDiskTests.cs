@@ -146,6 +146,51 @@ public sealed class FullDiskTests
         Assert.IsFalse(node.HasExited);
     }
 
+    /// <summary>The other program keeps all that it got, and takes more after the node has stored its last writes.</summary>
+    [TestMethod]
+    [DataRow("tmpfs", "DEL")]
+    [DataRow("tmpfs", "FLUSHALL")]
+    [DataRow("tmpfs", "expiry")]
+    [DataRow("ext4", "DEL")]
+    public async Task FilledByAnotherProgram_KeysRemoved_TakesWritesAgain(string fileSystem, string removal)
+    {
+        const int Keys = 1000;
+        const int OneKeptIn = 4;
+        using var ports = new ReservedPorts();
+        using MemoryDisk? memory = fileSystem == "tmpfs" ? new MemoryDisk(2 * DiskMegabytes) : null;
+        using LoopDisk? loop = memory is null ? new LoopDisk(2 * DiskMegabytes, fileSystem) : null;
+        string disk = memory?.Path ?? loop!.Path;
+        using NodeProcess node = await NodeProcess.StartAsync(Uncompressed(disk, ports));
+        using RespClient client = node.Connect();
+        client.Call("DEBUG", "SET-ACTIVE-EXPIRE", "0");
+        ILookup<bool, int> isKept = Enumerable.Range(0, Keys).ToLookup(number => number % OneKeptIn == 0 && removal != "FLUSHALL");
+        SampleData.Write(client, 0, Keys, ValueBytes);
+        foreach (int number in removal == "expiry" ? isKept[false] : [])
+        {
+            client.Call("EXPIRE", SampleData.Key(number), "5");
+        }
+
+        for (int round = 0; round < 2; round++)
+        {
+            await Eventually.HoldsAsync("all is stored", () => !client.Call("SAVE").IsError);
+            await FillBesideBallastAsync(client, Path.Combine(disk, $"other{round}"));
+            await Eventually.HoldsAsync("writes are refused", () => Enumerable.Range(0, 100).Any(_ => Set(client, Keys).IsError));
+        }
+
+        await RemoveAsync(client, removal switch
+        {
+            "DEL" => ["DEL", .. isKept[false].Select(SampleData.Key)],
+            "expiry" => ["DEBUG", "SET-ACTIVE-EXPIRE", "1"],
+            _ => [removal],
+        });
+
+        await Eventually.HoldsAsync("the space is back", TimeSpan.FromMinutes(2), () =>
+            new DirectoryInfo(Path.Combine(disk, "data")).EnumerateFiles("*.sst", SearchOption.AllDirectories)
+                .Sum(static file => file.Exists ? file.Length : 0) < Keys * ValueBytes / 3);
+        await RecoversAsync(node, writer => !Set(writer, Keys).IsError && !writer.Call("SAVE").IsError, reader =>
+            Array.ForEach([.. isKept[true]], number => SampleData.AssertAllThere(reader, number, 1, ValueBytes)));
+    }
+
     /// <summary>Each <c>SAVE</c> makes a file. At 36, RocksDB would stop all writes, including the deletes that could make room.
     /// A flush that fails beside the compaction must not restart the node.</summary>
     [TestMethod]
@@ -155,7 +200,12 @@ public sealed class FullDiskTests
         const int BallastBytes = 62 * 1024 * 1024;
         using var ports = new ReservedPorts();
         using var disk = new MemoryDisk(DiskMegabytes);
-        using NodeProcess node = await NodeProcess.StartAsync(Uncompressed(disk, ports));
+        NodeSettings settings = Uncompressed(disk, ports);
+        using NodeProcess node = await NodeProcess.StartAsync(settings with
+        {
+            // Otherwise the node may keep the room to compact.
+            Environment = new Dictionary<string, string>(settings.Environment) { ["MAREKVS_BALLAST"] = "false" },
+        });
         using RespClient client = node.Connect();
         SampleData.Write(client, 0, Keys, ValueBytes);
         Assert.IsFalse(client.Call("SAVE").IsError);
@@ -331,9 +381,11 @@ public sealed class FullDiskTests
             node, writer => !writer.Call("SAVE").IsError, reader => Assert.AreEqual(Keys - 1, reader.Call("DBSIZE").Integer));
     }
 
-    private static NodeSettings Uncompressed(MemoryDisk disk, ReservedPorts ports) => new()
+    private static NodeSettings Uncompressed(MemoryDisk disk, ReservedPorts ports) => Uncompressed(disk.Path, ports);
+
+    private static NodeSettings Uncompressed(string disk, ReservedPorts ports) => new()
     {
-        DataDirectory = Directory.CreateDirectory(disk.File("data")).FullName,
+        DataDirectory = Directory.CreateDirectory(Path.Combine(disk, "data")).FullName,
         RespAddress = string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{ports.Next()}"),
         Environment = new Dictionary<string, string>
         {
@@ -365,6 +417,20 @@ public sealed class FullDiskTests
             return next == first && (long)next * ValueBytes > DiskMegabytes * 1024 * 1024 * 3 / 5;
         });
         return next;
+    }
+
+    /// <summary>Takes all the free space, at a moment when the node has not released its ballast for a compaction.</summary>
+    private static Task FillBesideBallastAsync(RespClient client, string path)
+    {
+        const long BallastBytesMin = 28_000_000;
+        const string Field = "journal_ballast_bytes:";
+        bool IsHeld() => client.Call("INFO", "persistence").Text.Split("\r\n").Any(static line =>
+            line.StartsWith(Field, StringComparison.Ordinal) && long.Parse(line[Field.Length..], CultureInfo.InvariantCulture) >= BallastBytesMin);
+        return Eventually.HoldsAsync("the disk is full beside the ballast", () =>
+        {
+            File.Delete(path);
+            return IsHeld() && File.Exists(MemoryDisk.Fill(path)) && IsHeld();
+        });
     }
 
     /// <summary>A compaction that runs out of space holds the whole disk for a second, and even a removal can be refused then.</summary>

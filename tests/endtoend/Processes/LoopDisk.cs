@@ -25,7 +25,8 @@ internal sealed class LoopDisk : IDisposable
             image.SetLength(megabytes * 1024L * 1024);
         }
 
-        (int exitCode, string output) = SystemCommand.Run("mkfs." + fileSystem, "-q", Image);
+        // No blocks are reserved for root, so that the free space is the same for all users.
+        (int exitCode, string output) = SystemCommand.Run("mkfs." + fileSystem, fileSystem == Ext4 ? "-qm0" : "-q", Image);
         if (exitCode == 0)
         {
             (exitCode, output) = Mount();

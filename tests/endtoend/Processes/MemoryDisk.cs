@@ -34,9 +34,11 @@ internal sealed class MemoryDisk : IDisposable
 
     /// <summary>Takes all the free space.</summary>
     /// <returns>The file whose deletion gives it back.</returns>
-    public string Fill()
+    public string Fill() => Fill(File("ballast"));
+
+    /// <summary>The same with a new file on any disk.</summary>
+    public static string Fill(string path)
     {
-        string path = File("ballast");
         using var ballast = new FileStream(path, FileMode.CreateNew, FileAccess.Write, FileShare.None, bufferSize: 0);
         var block = new byte[64 * 1024];
         try
