@@ -97,7 +97,7 @@ public sealed class BallastTests
     public void File_HasNoName()
     {
         using var directory = new TemporaryDirectory();
-        using Ballast ballast = Ballast.TryCreate(directory.Path)!;
+        using Ballast ballast = Ballast.TryCreate(directory.Path) ?? throw Prerequisites.Missing("a file system that writes in place");
         ballast.Resize(2 * Segment);
         ballast.Resize(Segment);
 

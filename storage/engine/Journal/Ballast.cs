@@ -23,10 +23,10 @@ internal sealed partial class Ballast : IBallast, IDisposable
     public long Bytes => Volatile.Read(ref _bytes);
 
     /// <summary>Creates an empty one.</summary>
-    /// <returns>Null where space cannot be preallocated.</returns>
+    /// <returns>Null where preallocated space cannot be relied on.</returns>
     public static Ballast? TryCreate(string directory)
     {
-        if (!OperatingSystem.IsLinux() || !CopyOnWrite.ReservesSpace(directory))
+        if (!OperatingSystem.IsLinux() || CopyOnWrite.IsUsedBy(directory))
         {
             return null;
         }

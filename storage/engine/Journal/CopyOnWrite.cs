@@ -24,7 +24,7 @@ internal static partial class CopyOnWrite
     public static void Avoid(string directory, ILogger logger)
     {
         string format = FormatOf(directory);
-        if (format == Btrfs ? TryWriteInPlace(directory) : ReservesSpace(directory))
+        if (!Includes(format) || (format == Btrfs && TryWriteInPlace(directory)))
         {
             return;
         }
@@ -35,8 +35,10 @@ internal static partial class CopyOnWrite
             directory, format);
     }
 
-    /// <summary>Whether preallocating a file keeps others from taking its space.</summary>
-    public static bool ReservesSpace(string directory) => FormatOf(directory) is not ("zfs" or "bcachefs");
+    /// <summary>Whether a directory is on such a file system.</summary>
+    public static bool IsUsedBy(string directory) => Includes(FormatOf(directory));
+
+    private static bool Includes(string format) => format is Btrfs or "zfs" or "bcachefs";
 
     private static string FormatOf(string directory)
     {
