@@ -163,23 +163,22 @@ public sealed class FullDiskTests
         using NodeProcess node = await NodeProcess.StartAsync(Uncompressed(disk, ports));
         using RespClient client = node.Connect();
         client.Call("DEBUG", "SET-ACTIVE-EXPIRE", "0");
-        ILookup<bool, int> isKept = Enumerable.Range(0, Keys).ToLookup(number => number % OneKeptIn == 0 && removal != "FLUSHALL");
-        SampleData.Write(client, 0, Keys, ValueBytes);
-        foreach (int number in removal == "expiry" ? isKept[false] : [])
-        {
-            client.Call("EXPIRE", SampleData.Key(number), "5");
-        }
-
+        int[] kept = removal == "FLUSHALL" ? [] : [.. Enumerable.Range(0, Keys).Where(static number => number % OneKeptIn == 0)];
+        RespReply Write(int number) => removal == "expiry" && !kept.Contains(number)
+            ? client.Call("SET", SampleData.Key(number), SampleData.Value(number, ValueBytes), "EX", "5")
+            : Set(client, number);
+        int written = Enumerable.Range(0, Keys).Count(number => !Write(number).IsError);
+        Assert.AreEqual(Keys, written);
         for (int round = 0; round < 2; round++)
         {
             await Eventually.HoldsAsync("all is stored", () => !client.Call("SAVE").IsError);
             await FillBesideBallastAsync(client, Path.Combine(disk, $"other{round}"));
-            await Eventually.HoldsAsync("writes are refused", () => Enumerable.Range(0, 100).Any(_ => Set(client, Keys).IsError));
+            written += Enumerable.Range(written, KeysAtMost).TakeWhile(number => !Write(number).IsError).Count();
         }
 
         await RemoveAsync(client, removal switch
         {
-            "DEL" => ["DEL", .. isKept[false].Select(SampleData.Key)],
+            "DEL" => ["DEL", .. Enumerable.Range(0, written).Except(kept).Select(SampleData.Key)],
             "expiry" => ["DEBUG", "SET-ACTIVE-EXPIRE", "1"],
             _ => [removal],
         });
@@ -188,7 +187,7 @@ public sealed class FullDiskTests
             new DirectoryInfo(Path.Combine(disk, "data")).EnumerateFiles("*.sst", SearchOption.AllDirectories)
                 .Sum(static file => file.Exists ? file.Length : 0) < Keys * ValueBytes / 3);
         await RecoversAsync(node, writer => !Set(writer, Keys).IsError && !writer.Call("SAVE").IsError, reader =>
-            Array.ForEach([.. isKept[true]], number => SampleData.AssertAllThere(reader, number, 1, ValueBytes)));
+            Array.ForEach(kept, number => SampleData.AssertAllThere(reader, number, 1, ValueBytes)));
     }
 
     /// <summary>Each <c>SAVE</c> makes a file. At 36, RocksDB would stop all writes, including the deletes that could make room.
