@@ -24,7 +24,7 @@ internal static partial class CopyOnWrite
     public static void Avoid(string directory, ILogger logger)
     {
         string format = FormatOf(directory);
-        if (format is not (Btrfs or "zfs" or "bcachefs") || (format == Btrfs && TryWriteInPlace(directory)))
+        if (!Includes(format) || (format == Btrfs && TryWriteInPlace(directory)))
         {
             return;
         }
@@ -34,6 +34,11 @@ internal static partial class CopyOnWrite
             "crash instead of refusing writes. Keep space free, or put the data directory on ext4 or XFS.",
             directory, format);
     }
+
+    /// <summary>Whether a directory is on such a file system.</summary>
+    public static bool IsUsedBy(string directory) => Includes(FormatOf(directory));
+
+    private static bool Includes(string format) => format is Btrfs or "zfs" or "bcachefs";
 
     private static string FormatOf(string directory)
     {
