@@ -520,17 +520,10 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
     /// <param name="ticket">The session's ticket.</param>
     /// <exception cref="StorageException">Data the command needs could not be read.</exception>
     public ExecuteOutcome Execute(
-        CommandSpec command, CommandArgs args, ISession session, RespWriter writer, CallTicket ticket)
-    {
-        if (ticket is not { WantsSlices: true })
-        {
-            return _runner.Execute(command, args, session, writer, ticket);
-        }
-
-        // For its redo file.
-        _journal.Room.ReleaseBallastIfShort();
-        return _sliced.Execute(command, args, session, writer, ticket);
-    }
+        CommandSpec command, CommandArgs args, ISession session, RespWriter writer, CallTicket ticket) =>
+        ticket is { WantsSlices: true }
+            ? _sliced.Execute(command, args, session, writer, ticket)
+            : _runner.Execute(command, args, session, writer, ticket);
 
     /// <summary>Completes, in the background, the sliced commands that a stop has interrupted; until then calls on their keys wait.
     /// Call it once <see cref="KeyspaceOptions.Cluster"/> answers.</summary>

@@ -138,7 +138,17 @@ internal sealed class RocksDbStore : IStore
 
     public bool IsReclaiming => _reclaimer.IsBusy;
 
-    public bool IsWriting => IsReclaiming || _db.IsWriting;
+    /// <inheritdoc cref="SizeBytes"/>
+    public bool IsWriting
+    {
+        get
+        {
+            lock (_closing)
+            {
+                return !_isDisposed && (IsReclaiming || _db.IsWriting);
+            }
+        }
+    }
 
     public bool CanLoad => true;
 

@@ -72,15 +72,7 @@ public sealed class QuietCollectionTests
         var modules = new ModuleTable([new BagModule(), new KeysModule()]);
         var time = new FakeTimeProvider();
         var heap = new RegionHeap(time, 40 << 20);
-        var options = new KeyspaceOptions
-        {
-            JournalDirectory = directory.Path,
-            SegmentBytes = 8 * 1024 * 1024,
-            RunsInline = true,
-            Room = new HeapRoom(1L << 30, () => 0, heap.Compact, time),
-            Process = heap,
-        };
-        await using Keyspace keyspace = Keyspace.Open(options, new SortedStore(), modules.Types, time, new Random(1), NullLogger.Instance);
+        await using Keyspace keyspace = Open(directory, modules, heap, time);
         var client = new KeyspaceConnection(1, keyspace, modules);
         for (int i = 0; i < 30_000; i++)
         {
@@ -108,15 +100,7 @@ public sealed class QuietCollectionTests
         var modules = new ModuleTable([new BagModule(), new KeysModule()]);
         var time = new FakeTimeProvider();
         var heap = new RegionHeap(time, (long)occupiedMegabytes << 20);
-        var options = new KeyspaceOptions
-        {
-            JournalDirectory = directory.Path,
-            SegmentBytes = 8 * 1024 * 1024,
-            RunsInline = true,
-            Room = new HeapRoom(1L << 30, () => 0, heap.Compact, time),
-            Process = heap,
-        };
-        await using Keyspace keyspace = Keyspace.Open(options, new SortedStore(), modules.Types, time, new Random(1), NullLogger.Instance);
+        await using Keyspace keyspace = Open(directory, modules, heap, time);
         var client = new KeyspaceConnection(1, keyspace, modules);
         for (int i = 0; i < 5_000; i++)
         {
@@ -153,5 +137,18 @@ public sealed class QuietCollectionTests
                 client.Run("BAG.COUNT b");
             }
         }
+    }
+
+    private static Keyspace Open(TemporaryDirectory directory, ModuleTable modules, RegionHeap heap, TimeProvider time)
+    {
+        var options = new KeyspaceOptions
+        {
+            JournalDirectory = directory.Path,
+            SegmentBytes = 8 * 1024 * 1024,
+            RunsInline = true,
+            Room = new HeapRoom(1L << 30, () => 0, heap.Compact, time),
+            Process = heap,
+        };
+        return Keyspace.Open(options, new SortedStore(), modules.Types, time, new Random(1), NullLogger.Instance);
     }
 }

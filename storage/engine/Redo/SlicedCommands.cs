@@ -135,6 +135,7 @@ internal sealed class SlicedCommands : IAsyncDisposable
             return ticket.WaitFor(conflict, writer);
         }
 
+        _services.Journal.Room.ReleaseBallastIfShort();
         var running = new SlicedCommand(_services, reservation, ticket);
         ticket.Sliced = running;
         ticket.ReleaseResources();
