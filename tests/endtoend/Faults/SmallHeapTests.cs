@@ -67,7 +67,7 @@ public sealed class SmallHeapTests
         Console.WriteLine($"{_refused} commands refused");
     }
 
-    /// <summary>The same command succeeds on its own, where it runs in slices.</summary>
+    /// <summary><c>DBSIZE</c> keeps them in memory. Without it they run in slices, and succeed.</summary>
     [TestMethod]
     public async Task StoreInAScriptOrTransaction_MoreThanTheHeap_IsRefusedWithoutEffect()
     {
@@ -83,14 +83,18 @@ public sealed class SmallHeapTests
         client.Call("SET", "union", "old");
 
         const string Script = "redis.call('INCR', 'before') redis.pcall('SUNIONSTORE', 'union', 'set') redis.call('INCR', 'after')";
-        Assert.AreEqual(OutOfMemory, client.Call("EVAL", Script, "0").Text);
+        Assert.AreEqual(OutOfMemory, client.Call("EVAL", $"redis.call('DBSIZE') {Script}", "0").Text);
         client.Call("MULTI");
+        client.Call("DBSIZE");
         client.Call("INCR", "before");
         client.Call("SUNIONSTORE", "union", "set");
         Assert.AreEqual(OutOfMemory, client.Call("EXEC").Text);
 
         Assert.AreEqual("old", client.Call("GET", "union").Text);
         Assert.AreEqual(0, client.Call("EXISTS", "before", "after").Integer);
+        Assert.IsFalse(client.Call("EVAL", Script, "0").IsError);
+        Assert.AreEqual(Members, client.Call("SCARD", "union").Integer);
+        Assert.AreEqual("1", client.Call("GET", "before").Text);
         Assert.AreEqual(Members, client.Call("SUNIONSTORE", "union", "set").Integer);
     }
 
