@@ -227,6 +227,12 @@ internal sealed class ConnectionLoop
                 return Step.Close;
             }
 
+            if (step == Step.Parked && _session.Ticket.TakesLong && !Thread.CurrentThread.IsThreadPoolThread)
+            {
+                // This thread has the sockets of others to serve. A method that yielded could end before this one awaits it.
+                await Task.Yield();
+            }
+
             GoOn();
         }
     }
@@ -399,12 +405,6 @@ internal sealed class ConnectionLoop
         await _session.Ticket.WhenReady();
         _session.Buffers.IsThrottled = false;
         await ahead;
-        if (_session.Ticket.TakesLong && !Thread.CurrentThread.IsThreadPoolThread)
-        {
-            // This thread has the sockets of others to serve.
-            await Task.Yield();
-        }
-
         return !_session.IsKilled;
     }
 

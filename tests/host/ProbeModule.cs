@@ -50,6 +50,7 @@ internal sealed class ProbeModule : IModule
         new CommandSpec("PROBE.TAKE", 2, CommandFlags.None, KeySpec.None, Take),
         new CommandSpec("PROBE.HOLD", 1, CommandFlags.None, KeySpec.None, Hold),
         new CommandSpec("PROBE.THREAD", 1, CommandFlags.None, KeySpec.None, Thread),
+        new CommandSpec("PROBE.LONG", 2, CommandFlags.ReadOnly, KeySpec.One, RunLong),
         new CommandSpec("PROBE.COUNT", 1, CommandFlags.Write, KeySpec.None, Count),
         new CommandSpec("PROBE|SUB", 3, CommandFlags.None, KeySpec.None, Sub));
 
@@ -128,6 +129,17 @@ internal sealed class ProbeModule : IModule
     }
 
     private static Reply Thread(in CommandCall call) => Reply.Integer(Environment.CurrentManagedThreadId);
+
+    /// <summary>Moves elsewhere, and tells whether that is a thread of the pool.</summary>
+    private static Reply RunLong(in CommandCall call)
+    {
+        if (!call.Keyspace.MayBlock)
+        {
+            call.Keyspace.RunElsewhere();
+        }
+
+        return Reply.Integer(System.Threading.Thread.CurrentThread.IsThreadPoolThread ? 1 : 0);
+    }
 
     private Reply Count(in CommandCall call) => Reply.Integer(Interlocked.Increment(ref _runs));
 }

@@ -58,6 +58,24 @@ public sealed class TurnTests
             (false, false, true, false), (IsAlone(0, switches: 1), IsAlone(99, switches: 1), IsAlone(100, switches: 1), IsAlone(101, switches: 2)));
     }
 
+    /// <summary>The pool may take the call over before the socket's thread has let go of it.</summary>
+    [TestMethod]
+    public async Task LongCall_NeverRunsOnTheSocketsThread()
+    {
+        await using NodeRunner node = new();
+        MemoryConnection client = node.Connect();
+        await Task.Factory.StartNew(
+            () =>
+            {
+                for (int round = 0; round < 20_000; round++)
+                {
+                    client.SendAsync("PROBE.LONG k\r\n").GetAwaiter().GetResult();
+                    Assert.AreEqual(":1\r\n", client.ReceiveUntilAsync("\r\n").GetAwaiter().GetResult(), $"round {round}");
+                }
+            },
+            CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+    }
+
     [TestMethod]
     public async Task Clients_TakingTurns_KeepTheirThread()
     {
