@@ -58,7 +58,7 @@ public sealed class TurnTests
             (false, false, true, false), (IsAlone(0, switches: 1), IsAlone(99, switches: 1), IsAlone(100, switches: 1), IsAlone(101, switches: 2)));
     }
 
-    /// <summary>The pool may take the call over before the socket's thread has let go of it.</summary>
+    /// <summary>The continuation on the thread pool can finish before the socket thread awaits it.</summary>
     [TestMethod]
     public async Task LongCall_NeverRunsOnTheSocketsThread()
     {
