@@ -83,10 +83,8 @@ public sealed class KeyType
     /// <summary>Called by RENAME and RENAMENX before they move a key of the type, or null.</summary>
     public RenameObserver? OnRename { get; init; }
 
-    /// <summary>Whether a transaction or script that uses such a key may run in slices. Its records are then written again, as they are but
-    /// in another order and under later dots. So nothing may depend on <see cref="ElementValue.Dot"/> while the node
-    /// <see cref="KeyspaceCall.IsAlone"/>. Otherwise the transaction runs in memory.</summary>
-    public bool CanBeStaged { get; init; }
+    /// <summary>Where a transaction or script that writes such a key may run in slices. Elsewhere it runs in memory.</summary>
+    public Staging Staging { get; init; }
 
     /// <summary>The kind whose elements are counted and make the key exist.</summary>
     public RecordKind Kind => Kinds[0];

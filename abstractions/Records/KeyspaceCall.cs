@@ -332,6 +332,13 @@ public abstract class KeyspaceCall
     /// <summary>Whether the call lacks data, so that it will be rolled back and run again.</summary>
     public virtual bool HasMissed => false;
 
+    /// <summary>Called by a <see cref="WriteMeter"/> that was denied slices.</summary>
+    /// <param name="bytes">Its estimate so far.</param>
+    /// <exception cref="InsufficientMemoryException">The call is rolled back, to run in slices as a whole.</exception>
+    protected internal virtual void CheckWrites(long bytes)
+    {
+    }
+
     /// <summary>The number of elements from which <see cref="WriteRangeTombstone"/> is used to remove a range.</summary>
     /// <param name="key">The key.</param>
     /// <param name="kind">The kind or index whose order the range follows.</param>

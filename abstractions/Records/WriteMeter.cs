@@ -15,6 +15,7 @@ public struct WriteMeter(KeyspaceCall keyspace)
 
     private long _left = keyspace.WorkingBytes;
     private long _recordsLeft = long.MaxValue;
+    private bool _hasAsked;
 
     /// <summary>Whether the handler must return at once: see <see cref="KeyspaceCall.TryRunInSlices"/>.</summary>
     public bool IsDeferred { get; private set; }
@@ -32,9 +33,13 @@ public struct WriteMeter(KeyspaceCall keyspace)
     {
         _left -= (CopiesPerByte * bytes) + (BytesPerRecord * records);
         _recordsLeft -= records;
-        if (_left < 0 || _recordsLeft < 0)
+        if (_hasAsked)
         {
-            (_left, _recordsLeft, IsDeferred) = (long.MaxValue, long.MaxValue, keyspace.TryRunInSlices());
+            keyspace.CheckWrites(long.MaxValue - _left);
+        }
+        else if (_left < 0 || _recordsLeft < 0)
+        {
+            (_left, _recordsLeft, _hasAsked, IsDeferred) = (long.MaxValue, long.MaxValue, true, keyspace.TryRunInSlices());
         }
 
         return !IsDeferred;

@@ -16,7 +16,7 @@ internal static class JsonKey
 
     public static readonly KeyType Type = new(Name, order: 8, isSingle: false, static _ => "raw", JsonRecords.Root, JsonRecords.Part, JsonRecords.Increment)
     {
-        CanBeStaged = true,
+        Staging = Staging.Anywhere,
         Rdb = RdbForm.OfModule(new RdbModuleType(Name, TextVersion, CborVersion), Save, Load),
         Propagate = JsonPropagation.Write,
         FindGarbage = JsonGarbage.Find,

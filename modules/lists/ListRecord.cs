@@ -27,7 +27,7 @@ internal static class ListRecord
 
     internal static readonly KeyType Type = new("list", order: 5, isSingle: false, ListDump.EncodingOf, Kind)
     {
-        CanBeStaged = true,
+        Staging = Staging.Anywhere,
         Events = KeyspaceEvents.List,
         Sort = new SortForm(Kind, ValueAt, isOrdered: true) { Append = Append },
         Propagate = ListPropagation.Write,

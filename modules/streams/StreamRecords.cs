@@ -102,7 +102,7 @@ internal static class StreamRecords
         "stream", order: 6, isSingle: false, static _ => "stream",
         Head, Entry, Group, Cursor, Consumer, Pending, Window, Receipt)
     {
-        CanBeStaged = true,
+        Staging = Staging.Standalone,
         Events = KeyspaceEvents.Stream,
         Propagate = StreamPropagation.Write,
         Rdb = new RdbForm(

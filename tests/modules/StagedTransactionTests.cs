@@ -36,6 +36,12 @@ public sealed class StagedTransactionTests
             "(BF.ADD|BF.EXISTS|CF.ADD|CF.DEL|CF.COUNT|PFADD|TOPK.ADD|TDIGEST.ADD) (a|b) %", "(CMS.INITBYDIM (a|b) 20 3|TOPK.RESERVE (a|b) 3 8 3 1|TDIGEST.CREATE (a|b))",
             "CMS.INCRBY (a|b) % #", "CMS.MERGE a 2 a b", "PFMERGE (a b|b a)", "PFCOUNT a b", "(COPY (a b|b a) REPLACE|DEL (a|b))",
         ], "DUMP"),
+        ["long strings"] = (
+        [
+            "SETRANGE (a|b) (#|1023|6553#|7000#|30000#) (x|%%%|%)", "(SETBIT (a|b) (#|56000#) (0|1)|APPEND (a|b) %|BITFIELD (a|b) INCRBY u16 (8184|60000#) #)",
+            "(STRLEN|BITCOUNT|BITCOUNT) (a|b)", "GETRANGE (a|b) (1020 1030|65530 65545|69999 70012|-9 -1)", "(BITOP NOT|COPY|RENAME) (a b|b a)", "(DEL|INCR|PERSIST) (a|b)",
+            "(SET|PEXPIRE) (a|b) #000",
+        ], "GET"),
         ["large"] = (
         [
             "(SADD (s|t)|SREM (s|t)|RPUSH l|LPUSH l|LREM l 0|ZREM z|HDEL h) (%|7|150)", "(ZADD z|ZINCRBY z|HSET h|HINCRBY h) (%|7) (%|7|150)", "HEXPIRE h #0 FIELDS 1 (7|%)",
@@ -45,17 +51,18 @@ public sealed class StagedTransactionTests
         ], "TYPE"),
     };
 
-    public static IEnumerable<(string Family, int Seed)> Runs =>
+    public static IEnumerable<(string Family, int Seed, bool IsInCluster)> Runs =>
         from family in Families.Keys.Concat(["core", "streams", "arrays"])
-        from seed in Enumerable.Range(1, TestSize.Of(2, whenLong: 40))
-        select (family, seed);
+        from seed in Enumerable.Range(1, TestSize.Of(2, whenLong: 80))
+        select (family, seed, seed % 2 == 0 && family is not ("streams" or "sketches"));
 
     [TestMethod]
     [DynamicData(nameof(Runs))]
-    public async Task RandomTransactions_InSlices_MatchThoseInMemory(string family, int seed)
+    public async Task RandomTransactions_InSlices_MatchThoseInMemory(string family, int seed, bool isInCluster)
     {
         await using KeyspaceRunner plain = Open(new RunnerSettings());
         await using KeyspaceRunner sliced = Open(Small);
+        plain.Cluster.IsAlone = sliced.Cluster.IsAlone = !isInCluster;
         var random = new Random(seed);
         Func<string[]> next = family switch
         {
@@ -68,7 +75,7 @@ public sealed class StagedTransactionTests
         };
         bool isUsable(string[] command) =>
             !Varying.Contains(command[0]) && plain.Modules.Find(command) is { } spec && spec.Accepts(command.Length) && !spec.Has(CommandFlags.NoScript);
-        (int rounds, int staged) = (family == "large" ? 25 : 120, 0);
+        (int rounds, int staged) = (family == "large" ? 25 : family == "long strings" ? 50 : 120, 0);
         for (int round = 0; round < rounds; round++)
         {
             string[][] commands = [.. Enumerable.Range(0, 40).Select(_ => next()).Where(isUsable).Take(random.Next(1, 14))];
@@ -83,7 +90,7 @@ public sealed class StagedTransactionTests
 
             await (round % 4 == 0 ? sliced.Keyspace.ReloadAsync() : Task.CompletedTask);
             string expected = plain.Connection.RunTransaction([["TOUCH", "none"], .. transaction]);
-            string actual = sliced.Connection.RunTransaction([["SLICES", "none"], .. transaction]);
+            string actual = sliced.Connection.RunTransaction([["SLICES", $"overflow{round}"], .. transaction]);
 
             staged += actual.Split("\r\n")[1] == ":1" ? 1 : 0;
             Assert.AreEqual(expected.Split("\r\n", 3)[2], actual.Split("\r\n", 3)[2], about);
@@ -95,29 +102,35 @@ public sealed class StagedTransactionTests
             }
         }
 
-        Assert.IsGreaterThan(rounds * 3 / 4, staged);
+        Assert.IsGreaterThan(isInCluster ? rounds / 8 : rounds * 3 / 4, staged);
         await sliced.CrashAsync();
         AssertSameData(plain, sliced);
     }
 
     [TestMethod]
     [DataRow("SUNIONSTORE tmp a a; SADD tmp x; RENAME tmp b; EXPIRE b 50; INCR n; SREM a m1")]
+    [DataRow("COPY a b; SETRANGE s 5 x; SETRANGE s 90000 y; APPEND s z; EXPIRE s 90; INCR n; INCR n; HEXPIRE h 90 FIELDS 1 c")]
+    [DataRow("COPY a b; HSET o new 1; HDEL o f; HSET o f 2; HINCRBY o c 1; HINCRBY o d 1; HSET o last 1; PERSIST o")]
     [DataRow("COPY a b; HINCRBY h c 1; HINCRBY h new 1; HDEL h f1; ZINCRBY z 1 m1; ZINCRBY z 1 new; LSET l 3 x; LPOP l; RPUSH l y")]
     public async Task Crash_AfterAnySlice_IsRolledForward(string commands)
     {
         const string Data = "SADD a m#; INCR n; HSET h f# #; HINCRBY h c 1; ZINCRBY z # m#; RPUSH l #";
+        const string Once = "SETRANGE s 70000 x; EXPIRE s 50; HINCRBY o c 1; HSET o f 1 g 1; EXPIRE o 50";
         await using KeyspaceRunner plain = Open(new RunnerSettings());
         Fill(plain, Data, 600);
+        Fill(plain, Once, 1);
         Fill(plain, commands, 1);
         bool hasEnded = false;
         for (int slices = 0; !hasEnded; slices += 1 + (slices / 2))
         {
             await using KeyspaceRunner node = Open(Stepped);
             Fill(node, Data, 600);
+            Fill(node, Once, 1);
             hasEnded = StartUntilCommitted(node, commands, slices).Reply is not null;
             await (slices % 2 == 0 ? node.Keyspace.CheckpointAsync() : Task.CompletedTask);
             await node.CrashAsync();
-            await FinishAsync(node, Start(node, "EXISTS a b n h z l"));
+            await FinishAsync(node, Start(node, "EXISTS a b n h z l s o"));
+            Assert.AreEqual(plain.Run("HKEYS o"), node.Run("HKEYS o"));
             AssertSameData(plain, node);
         }
     }
@@ -126,6 +139,10 @@ public sealed class StagedTransactionTests
     [TestMethod]
     [DataRow("SADD k m#; EXPIRE k 50", "PERSIST k")]
     [DataRow("SET k v EX 50", "EXPIRE k 90")]
+    [DataRow("INCR k; EXPIRE k 50", "INCR k; EXPIRE k 90")]
+    [DataRow("INCR k; EXPIRE k 50", "INCR k")]
+    [DataRow("HINCRBY k f# 1; EXPIRE k 50", "HINCRBY k f1 1; HDEL k f2; EXPIRE k 90")]
+    [DataRow("SETRANGE k 100000 v; EXPIRE k 50", "SETRANGE k 7 x; PERSIST k")]
     [DataRow("SADD k m#; EXPIRE k 50", "SADD k new")]
     [DataRow("SADD k m#", "SREM k m1; EXPIRE k 50")]
     [DataRow("HSET k f# v; HEXPIRE k 50 FIELDS 1 f#", "HPERSIST k FIELDS 1 f1; HEXPIRE k 90 FIELDS 1 f2")]
@@ -220,15 +237,12 @@ public sealed class StagedTransactionTests
 
     [TestMethod]
     [DataRow("KEYS *", "")]
-    [DataRow("SETBIT bits 9000000 1", "")]
     [DataRow("TS.ADD series 1 1", "")]
-    [DataRow("GET n", "tracking")]
     [DataRow("GET n", "archive")]
     [DataRow("GET n", "replica")]
     public async Task Transaction_ThatCannotBeStaged_RunsOnceInMemory(string command, string obstacle)
     {
         await using KeyspaceRunner node = Open(Small with { IsArchived = obstacle == "archive" });
-        node.Connection.TracksReads = obstacle == "tracking";
         if (obstacle == "replica")
         {
             node.Keyspace.Export.TakeSnapshot(static () => new ReplicationBacklog(0, default, static () => (1024, 1024)), CancellationToken.None)!.Dispose();
@@ -240,6 +254,41 @@ public sealed class StagedTransactionTests
 
         Assert.AreEqual(entries + 1, node.Keyspace.Statistics.JournalEntries);
         Assert.HasCount(1, node.TakeEvents().Where(static one => one.EndsWith(" n", StringComparison.Ordinal)));
+    }
+
+    /// <summary>No command asks for slices.</summary>
+    [TestMethod]
+    [DataRow(2_000, false, false)]
+    [DataRow(20_000, false, true)]
+    [DataRow(20_000, true, true)]
+    public async Task Script_WhoseChangesExceedTheMemoryForData_RunsInSlices(int members, bool isArchived, bool isSliced)
+    {
+        await using KeyspaceRunner node = Open(Small with { IsArchived = isArchived });
+        long entries = node.Keyspace.Statistics.JournalEntries;
+
+        string reply = node.Run($"EVAL \"redis.call('INCR', 'n') for i = 1, {members} do redis.call('SADD', 's', i) end return redis.call('SCARD', 's')\" 0");
+
+        Assert.AreEqual($":{members}\r\n", reply);
+        Assert.AreEqual(isSliced, node.Keyspace.Statistics.JournalEntries > entries + 1);
+        Assert.AreEqual($":{members}\r\n{Resp.Bulk("1")}", node.Run("SCARD s") + node.Run("GET n"));
+    }
+
+    [TestMethod]
+    [DataRow("TS.ADD k 5 1.5", "TS.RANGE k - +; TS.GET k; EXPIRE k 90")]
+    [DataRow("VADD k VALUES 2 1 0 e", "VSIM k ELE e; VEMB k e; DEL k")]
+    [DataRow("FT.SUGADD k word 1", "FT.SUGGET k wo; SET k v")]
+    public async Task Type_ThatCannotBeStaged_CanBeReadAndDeleted(string fill, string commands)
+    {
+        await using KeyspaceRunner plain = Open(new RunnerSettings());
+        await using KeyspaceRunner node = Open(Small);
+        Fill(plain, fill, 1);
+        Fill(node, fill, 1);
+        string[][] transaction = Split($"{commands}; TYPE k; TTL k");
+
+        string expected = plain.Connection.RunTransaction([["EXISTS", "k"], .. transaction]);
+
+        Assert.AreEqual(expected, node.Connection.RunTransaction([["SLICES", "none"], .. transaction]));
+        Assert.AreEqual(plain.Run("DUMP k") + plain.Run("TTL k"), node.Run("DUMP k") + node.Run("TTL k"));
     }
 
     [TestMethod]
@@ -319,13 +368,19 @@ public sealed class StagedTransactionTests
         return client;
     }
 
-    /// <summary><c>SLICES key</c> asks for slices, and answers whether it got them.</summary>
+    /// <summary><c>SLICES key</c> asks for slices, and answers whether it got them. If it is denied, a key that begins with
+    /// <c>overflow</c> makes it run out of memory once.</summary>
     private sealed class SlicesModule : IModule
     {
+        private readonly HashSet<string> _overflowed = [];
+
         public string Name => "slices";
 
-        public void Register(IModuleRegistry registry) => registry.AddCommands("slices", new CommandSpec(
-            "SLICES", 2, CommandFlags.Write, KeySpec.One,
-            static (in CommandCall call) => call.Keyspace.TryRunInSlices() ? Reply.None : Reply.Integer(call.Keyspace.IsSliced ? 1 : 0)));
+        public void Register(IModuleRegistry registry) => registry.AddCommands("slices", new CommandSpec("SLICES", 2, CommandFlags.Write, KeySpec.One, Run));
+
+        private Reply Run(in CommandCall call) => call.Keyspace.TryRunInSlices() ? Reply.None
+            : !call.Keyspace.IsSliced && call.Args[1].StartsWith("overflow"u8) && _overflowed.Add(Encoding.ASCII.GetString(call.Args[1]))
+                ? throw new InsufficientMemoryException()
+            : Reply.Integer(call.Keyspace.IsSliced ? 1 : 0);
     }
 }

@@ -29,7 +29,14 @@ public enum FenceKind
 public sealed class Fence(FenceKind kind, IReadOnlyList<ushort> partitions, Action<Fence> decided)
 {
     private volatile bool _isDecided;
-    private volatile bool _hasLapsed;
+    private volatile Lifetime _lifetime;
+
+    private enum Lifetime
+    {
+        Limited,
+        Lapsed,
+        Kept,
+    }
 
     /// <summary>What the call wants.</summary>
     public FenceKind Kind => kind;
@@ -50,7 +57,7 @@ public sealed class Fence(FenceKind kind, IReadOnlyList<ushort> partitions, Acti
     public bool IsDecided => _isDecided;
 
     /// <summary>Whether it took too long: the call must not run.</summary>
-    public bool HasLapsed => _hasLapsed;
+    public bool HasLapsed => _lifetime == Lifetime.Lapsed;
 
     /// <summary>See <see cref="IKeyLeases.IsCurrent"/>; known once it stands.</summary>
     public long Mark { get; private set; }
@@ -68,12 +75,16 @@ public sealed class Fence(FenceKind kind, IReadOnlyList<ushort> partitions, Acti
         Decide();
     }
 
-    /// <summary>Others wait for the call no longer.</summary>
+    /// <summary>Others wait for the call no longer, unless it has kept the lock.</summary>
     public void Lapse()
     {
-        _hasLapsed = true;
+        Interlocked.CompareExchange(ref _lifetime, Lifetime.Lapsed, Lifetime.Limited);
         Decide();
     }
+
+    /// <summary>Exempts an acquired lock from its timeout.</summary>
+    /// <returns>False if it has lapsed already.</returns>
+    public bool TryKeep() => Interlocked.CompareExchange(ref _lifetime, Lifetime.Kept, Lifetime.Limited) != Lifetime.Lapsed;
 
     private void Decide()
     {

@@ -111,9 +111,8 @@ internal sealed class DistributedLocks(
         TakeRequests();
         for (int i = 0; i < _own.Count && now >= _own[i].Until; i++)
         {
-            Lapsed += _own[i].Calls.Count > 0 ? 1 : 0;
             _own[i].Calls.ForEach(static call => call.Lapse());
-            _own[i].Calls.Clear();
+            Lapsed += _own[i].Calls.RemoveAll(static call => call.HasLapsed) > 0 ? 1 : 0;
         }
 
         _own.RemoveAll(own => own.Calls.Count == 0 && TryRelease(own));

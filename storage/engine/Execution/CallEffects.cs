@@ -89,6 +89,11 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
         set => _undo.Room = _savedElements.Room = Body.Room = value;
     }
 
+    /// <summary>About the memory that running in slices would save. Slices also take some for each key.</summary>
+    public long Cost => (2L * Body.Length) + ((long)Math.Max(0, Records - Touched.Count) * LargeKeyLimits.RecordCost);
+
+    public CostLimit Limit { get; } = new();
+
     /// <summary>Has a call rolled back that conflicts with <see cref="HiddenRanges"/>; false if the change must stand.</summary>
     public Predicate<KeyEntry>? AwaitSweep { get; set; }
 
@@ -861,6 +866,7 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
     /// <summary>Memory grows with the body: each value in it is also copied into its key.</summary>
     private void CheckRoom()
     {
+        Limit.Check(Cost);
         _undo.Room?.Take(HeapRoom.AskFrom);
         _checkAt = (long)Body.Length + HeapRoom.AskFrom;
     }

@@ -17,11 +17,14 @@ internal sealed class CallReservations(KeyReservations reservations, ColdNeeds n
     /// <summary>Whether the handler has asked to run in slices.</summary>
     public bool WantsSlices { get; set; }
 
+    /// <summary>Whether a command of a transaction or script has asked for slices, and has had to run in memory.</summary>
+    public bool WereSlicesDenied { get; set; }
+
     /// <summary>A call begins; its shards are locked.</summary>
     /// <returns>Whether it has to be described with <see cref="Describe"/>.</returns>
     public bool Begin()
     {
-        WantsSlices = false;
+        WantsSlices = WereSlicesDenied = false;
         return AreChecked = reservations.All.Length > 0;
     }
 

@@ -241,6 +241,11 @@ internal sealed class CallRunner(
                 return held;
             }
 
+            if (ticket.Overflow is { } overflow)
+            {
+                return overflow.Park(ticket, context.Cluster, call.Random, time);
+            }
+
             if (ticket.IsOfMaster)
             {
                 now = now.SparingAll();
@@ -297,11 +302,19 @@ internal sealed class CallRunner(
         }
         catch (Exception failure)
         {
+            bool hasOverflowed = call.Effects.Limit.IsExceeded;
+            bool slicesHelp = call.MayOverflow && (call.Effects.Cost > call.WorkingBytes || call.Reservations.WereSlicesDenied);
             call.TakeBack();
             writer.RollBackTo(mark);
-            if (failure is OutOfMemoryException && work.CanRunAgain && waits.Memory.MayRetry(ticket))
+            if (failure is OutOfMemoryException && !hasOverflowed && work.CanRunAgain && waits.Memory.MayRetry(ticket))
             {
                 return waits.Memory.ParkForUnloading(ticket);
+            }
+
+            if (failure is OutOfMemoryException && (hasOverflowed || (slicesHelp && work.CanRunAgain)))
+            {
+                ticket.Overflow = CallOverflow.Of(call, context.Cluster);
+                return ticket.Overflow.Park(ticket, context.Cluster, call.Random, time);
             }
 
             ticket.Finish();
@@ -325,13 +338,18 @@ internal sealed class CallRunner(
         return Conclude(work, call, first, session, ticket);
     }
 
-    private static void Begin<TWork>(in TWork work, EngineCall call, Moment now, Dot dot, ISession session, CallTicket ticket)
+    private void Begin<TWork>(in TWork work, EngineCall call, Moment now, Dot dot, ISession session, CallTicket ticket)
         where TWork : struct, ICallWork, allows ref struct
     {
         CommandFlags flags = work.Flags;
         call.Begin(
             now, dot, (flags & CommandFlags.ReadOnly) != 0, ticket, session,
             noTouch: (flags & CommandFlags.NoTouch) != 0 || session.NoTouch, work.RunsCommands);
+        if (work.RunsCommands && dot != default && call.MayOverflow)
+        {
+            call.Effects.Limit.Begin(data.Memory.BytesMax, work.RequestBytes);
+        }
+
         if (call.Reservations.Begin())
         {
             call.Reservations.Describe(ticket.Reservation, work.Writes, work.OnlyDeletes);

@@ -136,6 +136,9 @@ public sealed class CallTicket : IValueTaskSource, IKeyWaiter
 
     internal ISlicedCommand? Sliced { get; set; }
 
+    /// <summary>Set from when a transaction or script has outgrown memory until it runs in slices.</summary>
+    internal CallOverflow? Overflow { get; set; }
+
     /// <summary>See <see cref="KeyspaceCall.HasRunInSlices"/>.</summary>
     internal bool HasRunInSlices { get; set; }
 
@@ -545,7 +548,7 @@ public sealed class CallTicket : IValueTaskSource, IKeyWaiter
         HasWaitedForMemory = AwaitsCheckpoint = HasRunOutOfMemory = false;
         AvoidsRangeTombstones = CopiesRenamedKeys = false;
         HasRunInSlices = _hasMetObstacle = false;
-        ExpiredKey = null;
+        (ExpiredKey, Overflow) = (null, null);
         HasWaitedForPeers = false;
         WantsBarrier = false;
         HasRoom = null;

@@ -22,6 +22,20 @@ internal readonly ref struct CommandWork(CommandSpec command, CommandArgs args) 
 
     public bool CanRunAgain => command.CanRunAgain;
 
+    public long RequestBytes
+    {
+        get
+        {
+            long bytes = 0;
+            for (int i = 0; i < _args.Count; i++)
+            {
+                bytes += _args[i].Length;
+            }
+
+            return bytes;
+        }
+    }
+
     public GlanceUse GlanceUse => SessionGlances.UseBy(command, _args);
 
     public ReadOnlySpan<byte> FindRefusal(WriteRefusals refusals, CallTicket ticket) =>

@@ -82,6 +82,13 @@ internal sealed class DirectReads(EngineCall call, KeyspaceData data, ColdReader
         return IsActive && call.Ticket!.Supplies.Bytes >= _writeAllowance;
     }
 
+    /// <summary>The same for a command whose transaction runs in slices only if it overflows.</summary>
+    public void LimitLoads(CostLimit limit)
+    {
+        _writeAllowance = limit.Max;
+        limit.Check(call.Ticket!.Supplies.Bytes);
+    }
+
     /// <summary>Provides what a command of a script or transaction has missed, without parking the call.</summary>
     public void SupplyNow(CallTicket ticket)
     {

@@ -65,6 +65,9 @@ internal sealed class ElementVerbs(EngineCall call, CallDeltas deltas, CallEffec
                 : [];
     }
 
+    public RecordState StateOf(KeyEntry entry, RecordKind kind, ReadOnlySpan<byte> element) =>
+        entry.Elements is null ? default : Read(entry, Suffix(kind, element));
+
     /// <summary>The timestamp of the newest value or increment of an element.</summary>
     public Stamp LastWriteOf(KeyEntry entry, RecordKind kind, ReadOnlySpan<byte> element)
     {

@@ -314,6 +314,7 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
 
         // From here on nothing may fail.
         _effects.Room = null;
+        _effects.Limit.End();
     }
 
     public override void AwaitArrivals() => AwaitsArrivals = true;
@@ -401,6 +402,7 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
             SliceIfLoadedTooMuch(command, args);
         }
 
+        _effects.Limit.Check(_effects.Cost);
         EndCommand(command, args);
         DeferIfSliced();
         bool isDone = Needs.IsEmpty;
@@ -494,12 +496,18 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
     public override bool TryRunInSlices()
     {
         Slicing = Slicing == Slicing.Elements ? Slicing : Slicing.None;
+        Reservations.WereSlicesDenied |= !MayRunInSlices;
         return Reservations.WantsSlices |= MayRunInSlices;
     }
 
-    /// <summary>A transaction or script does only where nobody could see a part of it, and only once.</summary>
-    private bool MayRunInSlices => !_runsCommands ||
-        (IsAlone && _ticket is { IsOfMaster: false, HasRunInSlices: false, HasRoom: not false } && Session is { TracksReads: false } && !_data.HasFollowers());
+    /// <summary>Whether it is a transaction or script that can run in slices if it does not fit in memory. It can only once.</summary>
+    public bool MayOverflow => _runsCommands && _ticket is { IsOfMaster: false, HasRunInSlices: false, HasRoom: not false };
+
+    /// <remarks>The meter estimates twice as much as <see cref="CallEffects.Cost"/>.</remarks>
+    protected override void CheckWrites(long bytes) => _effects.Limit.Check(bytes / 2);
+
+    /// <summary>Where others could see a part of a transaction or script, it stays in memory until it overflows.</summary>
+    private bool MayRunInSlices => !_runsCommands || (MayOverflow && IsAlone && !_data.HasFollowers());
 
     public override bool HasRunInSlices => !_runsCommands && _ticket is { HasRunInSlices: true };
 
@@ -510,6 +518,10 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
         {
             Needs.Clear();
             Reservations.WantsSlices = true;
+        }
+        else if (Needs.IsOfStore && MayOverflow)
+        {
+            Direct.LimitLoads(_effects.Limit);
         }
     }
 
@@ -734,6 +746,15 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
         {
             _patches.Write(entry, kind, value, offset, bytes, PatchKind.Text);
         }
+    }
+
+    /// <summary>The timestamp of this node's newest increment that a record shows, under any of its origins; zero if there is none.</summary>
+    public Stamp LastIncrementOf(Key key, RecordKind kind, ReadOnlySpan<byte> element)
+    {
+        RecordState state = Seen(key) is not { } entry ? default : IsSingle(kind) ? entry.Value : _elements.StateOf(entry, kind, element);
+        return state.IsCounter ? (state.Origin.Node == Origin.Node ? state.Stamp : Stamp.Zero)
+            : (state.Cell?.Slots ?? []).Where(slot => slot.IsPresent && slot.Origin.Node == Origin.Node)
+                .Aggregate(Stamp.Zero, static (last, slot) => Stamp.Max(last, slot.Updated));
     }
 
     [MethodImpl(MethodImplOptions.NoInlining)]

@@ -21,11 +21,11 @@ internal readonly struct KeyCopying(EngineCall call, ElementVerbs elements, KeyT
     }
 
     /// <summary>Writes a record just as it is.</summary>
-    public static void WriteRecord(Key key, RecordKind kind, ReadOnlySpan<byte> element, scoped in ElementValue value, bool isSingle)
+    public static void WriteRecord(Key key, RecordKind kind, ReadOnlySpan<byte> element, scoped in ElementValue value, bool isSingle, DotState state = DotState.Live)
     {
         if (HasPayload(value))
         {
-            key.Put(kind, element, value.Payload, new PutOptions(value.Deadline));
+            key.Put(kind, element, value.Payload, new PutOptions(value.Deadline, state: state));
         }
 
         WriteCounter(key, kind, element, value, isSingle);

@@ -11,7 +11,7 @@ internal sealed class ValuePatches(
     CausalContext context, CallDeltas deltas, CallEffects effects, PagedValueReads reads, CallRenames renames, ColdNeeds needs)
 {
     /// <summary>Up to here it is as cheap to write the whole, and the record stays a plain one.</summary>
-    private const int WholeBytesMax = 1024;
+    public const int WholeBytesMax = 1024;
 
     /// <summary>So it is when more than this part of the value changes.</summary>
     private const int PatchedPartMax = 4;

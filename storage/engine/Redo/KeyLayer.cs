@@ -11,6 +11,9 @@ internal abstract class KeyLayer
 
     public long Deadline { get; protected set; }
 
+    /// <summary>Whether the content of the live key shows through it.</summary>
+    public virtual bool ShowsLive => Type is not null;
+
     /// <summary>The number of elements, without those that have expired.</summary>
     public abstract long Count(KeyType type);
 
@@ -48,7 +51,7 @@ internal sealed class LiveKey : KeyLayer
     public LiveKey(SlicedCall call, byte[] stored)
     {
         (_call, _stored, _handle) = (call, stored, call.ReserveAndOpen(stored).Handle);
-        (Type, Deadline) = (NotStageableException.Check(Key.Type), Key.Deadline);
+        (Type, Deadline) = (Key.Type, Key.Deadline);
     }
 
     /// <summary>Writes to it go to the redo file.</summary>
@@ -61,7 +64,7 @@ internal sealed class LiveKey : KeyLayer
     public override long CountOf(RecordKind kind) => Key.CountOf(kind);
 
     public override StagedRecord? Find(RecordKind kind, ReadOnlySpan<byte> element) =>
-        Key.TryGet(kind, element, out ElementValue value) ? StagedRecord.Of(value) : null;
+        Key.TryGet(kind, element, out ElementValue value) ? StagedRecord.Of(value) with { Added = default(CounterSum) } : null;
 
     public override IReadOnlyList<CellDot> DotsOf(RecordKind kind, ReadOnlySpan<byte> element) => Key.DotsOf(kind, element);
 

@@ -15,6 +15,10 @@ internal sealed class RedoApplier(RedoFile file, SliceRunner slices, ResetBackpr
     private bool _needsSweep;
     private bool _awaitsOwners;
     private bool _repeats;
+    private bool _restores;
+
+    // The records that a delete has observed lie between it and the delete before it.
+    private long _afterDelete = file.FirstFrame;
 
     // The write that later parts of a long value belong to.
     private Dot _lastPut;
@@ -24,7 +28,8 @@ internal sealed class RedoApplier(RedoFile file, SliceRunner slices, ResetBackpr
     public SliceOutcome Step()
     {
         RedoFrame frame = file.Read(_position);
-        bool isDue = _sweep is { } sweep ? frame.Kind == RedoFrameKind.Observed && frame.Key == sweep.Key : frame.Kind != RedoFrameKind.Observed;
+        bool isDue = _sweep is { } sweep ? frame.Kind == RedoFrameKind.Observed && frame.Key == sweep.Key
+            : frame.Kind != RedoFrameKind.Observed && (frame.Kind != RedoFrameKind.Restore || _restores);
         _needsSweep = _awaitsOwners = _repeats = false;
         if (isDue && !file.IsDeleted(frame.Key) && !slices.TryWrite(file.Keys[frame.Key], (call, key) => Apply(frame, call, key)))
         {
@@ -37,7 +42,8 @@ internal sealed class RedoApplier(RedoFile file, SliceRunner slices, ResetBackpr
         }
 
         _sweep = _needsSweep ? (frame.Key, frame.End) : _sweep?.End == frame.End ? null : _sweep;
-        _position = _needsSweep ? file.FirstFrame : _repeats ? _position : frame.End;
+        _position = _needsSweep ? _afterDelete : _repeats ? _position : frame.End;
+        _afterDelete = frame.Kind == RedoFrameKind.Delete && !_needsSweep ? frame.End : _afterDelete;
         return SliceOutcome.Applied;
     }
 
@@ -56,6 +62,12 @@ internal sealed class RedoApplier(RedoFile file, SliceRunner slices, ResetBackpr
         else if (frame.Kind == RedoFrameKind.Range)
         {
             _repeats = !RedoRange.Apply(frame.Content.Span, call, key, sliceBytes);
+        }
+        else if (frame.Kind == RedoFrameKind.Prolong)
+        {
+            var deadlines = new RecordReader(frame.Content.Span);
+            _restores = call.EndsAtOnce(deadlines.ReadInt64());
+            RedoOperations.SetKeyDeadline(call, key, deadlines.ReadInt64());
         }
         else if (frame.Kind != RedoFrameKind.Delete)
         {

@@ -57,6 +57,12 @@ internal sealed class RedoOperations
 
         /// <summary>length varint | payload. Overwrites an element, unless it has been removed.</summary>
         Update = 13,
+
+        /// <summary>stamp u64 | the amount. Increments, unless this node has done so after that stamp.</summary>
+        IncrementOnce = 14,
+
+        /// <summary>stamp u64 | origin u32. The patches that follow belong to that write.</summary>
+        Target = 15,
     }
 
     private enum PutDeadline : byte
@@ -121,8 +127,11 @@ internal sealed class RedoOperations
                 case Code.Patch:
                     call.PatchWrite(key, kind, lastPut, offset: (int)reader.ReadUInt32(), reader.ReadBytes(reader.ReadLength()));
                     break;
+                case Code.Target:
+                    lastPut = ReadDot(ref reader);
+                    break;
                 case Code.RemoveWrite:
-                    var write = new Dot(new Stamp(reader.ReadUInt64()), new Origin(reader.ReadUInt32()));
+                    Dot write = ReadDot(ref reader);
                     if (EngineCall.Find(key)?.Value.Dot == write)
                     {
                         key.Remove(kind, element);
@@ -131,6 +140,14 @@ internal sealed class RedoOperations
                     break;
                 case Code.Increment:
                     key.Increment(kind, element, CounterSum.Read(ref reader));
+                    break;
+                case Code.IncrementOnce:
+                    (Stamp last, CounterSum amount) = (new Stamp(reader.ReadUInt64()), CounterSum.Read(ref reader));
+                    if (call.LastIncrementOf(key, kind, element) <= last)
+                    {
+                        key.Increment(kind, element, amount);
+                    }
+
                     break;
                 case Code.SetDeadline:
                     long deadline = reader.ReadInt64();
@@ -160,10 +177,12 @@ internal sealed class RedoOperations
 
             if (losesDeadline && key.Exists)
             {
-                ApplyToKey(Code.SetDeadline, lifetime, call, key);
+                SetKeyDeadline(call, key, lifetime);
             }
         }
     }
+
+    public static void SetKeyDeadline(EngineCall call, Key key, long deadline) => ApplyToKey(Code.SetDeadline, deadline, call, key);
 
     public void Clear()
     {
@@ -197,10 +216,14 @@ internal sealed class RedoOperations
         _bytes.WriteBytes(bytes);
     }
 
-    public void RemoveWrite(RecordKind kind, Dot write)
+    public void RemoveWrite(RecordKind kind, Dot write) => WriteDot(Code.RemoveWrite, kind, write);
+
+    public void Target(RecordKind kind, Dot write) => WriteDot(Code.Target, kind, write);
+
+    public void IncrementOnce(RecordKind kind, ReadOnlySpan<byte> element, Stamp last, CounterSum amount)
     {
-        Begin(Code.RemoveWrite, kind, element: default).WriteUInt64(write.Stamp.Value);
-        _bytes.WriteUInt32(write.Origin.Value);
+        Begin(Code.IncrementOnce, kind, element).WriteUInt64(last.Value);
+        amount.Write(_bytes);
     }
 
     public void Increment(RecordKind kind, ReadOnlySpan<byte> element, CounterSum amount) => amount.Write(Begin(Code.Increment, kind, element));
@@ -240,6 +263,8 @@ internal sealed class RedoOperations
     }
 
     public void PersistIfSame(long deadline) => Begin(Code.PersistIfSame, kind: null, element: default).WriteInt64(deadline);
+
+    private static Dot ReadDot(ref RecordReader reader) => new(new Stamp(reader.ReadUInt64()), new Origin(reader.ReadUInt32()));
 
     private static void ApplyPut(ref RecordReader reader, EngineCall call, scoped Key key, RecordKind kind, scoped ReadOnlySpan<byte> element)
     {
@@ -311,6 +336,12 @@ internal sealed class RedoOperations
         scratch.WriteUInt32(value.Dot.Origin.Value);
         value.CounterWorth.Write(scratch);
         return XxHash3.HashToUInt64(value.Payload, (long)XxHash3.HashToUInt64(scratch.Written));
+    }
+
+    private void WriteDot(Code code, RecordKind kind, Dot write)
+    {
+        Begin(code, kind, element: default).WriteUInt64(write.Stamp.Value);
+        _bytes.WriteUInt32(write.Origin.Value);
     }
 
     private RecordWriter Begin(Code code, RecordKind? kind, ReadOnlySpan<byte> element)

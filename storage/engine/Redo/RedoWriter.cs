@@ -10,8 +10,8 @@ namespace Marekvs.Storage.Engine.Redo;
 /// <summary>Divides the writes of a command into frames, as long as the disk has room to apply them as well.</summary>
 internal sealed class RedoWriter(RedoFile file, int sliceBytes, DiskRoom room)
 {
-    private readonly OpenFrame _writes = new(RedoFrameKind.Writes);
-    private readonly OpenFrame _observed = new(RedoFrameKind.Observed);
+    private readonly OpenFrame _writes = new() { Kind = RedoFrameKind.Writes };
+    private readonly OpenFrame _observed = new() { Kind = RedoFrameKind.Observed };
     private long _checkedAt;
 
     /// <inheritdoc cref="RedoFile.ExpectKeys"/>
@@ -42,6 +42,24 @@ internal sealed class RedoWriter(RedoFile file, int sliceBytes, DiskRoom room)
         Span<byte> content = stackalloc byte[sizeof(ulong)];
         BinaryPrimitives.WriteUInt64LittleEndian(content, digest ?? 0);
         file.Append(RedoFrameKind.Delete, key, digest is null ? [] : content);
+    }
+
+    /// <summary>Extends a key's deadline.</summary>
+    /// <param name="key">The stored name.</param>
+    /// <param name="old">The deadline that it has.</param>
+    /// <param name="deadline">A later one.</param>
+    /// <param name="restore">Writes the whole key, in case it has expired before the file is applied.</param>
+    public void Prolong(byte[] key, long old, long deadline, Action restore)
+    {
+        Flush();
+        var content = new RecordWriter();
+        content.WriteInt64(old);
+        content.WriteInt64(deadline);
+        file.Append(RedoFrameKind.Prolong, key, content.Written);
+        _writes.Kind = RedoFrameKind.Restore;
+        restore();
+        Flush();
+        _writes.Kind = RedoFrameKind.Writes;
     }
 
     /// <summary>Appends a <see cref="RedoRange"/>.</summary>
@@ -84,8 +102,10 @@ internal sealed class RedoWriter(RedoFile file, int sliceBytes, DiskRoom room)
         }
     }
 
-    private sealed record OpenFrame(RedoFrameKind Kind)
+    private sealed class OpenFrame
     {
+        public RedoFrameKind Kind { get; set; }
+
         public RedoOperations Operations { get; } = new();
 
         public byte[] Key { get; set; } = [];

@@ -22,6 +22,9 @@ internal class SlicedCall(SliceServices services, SliceRunner slices, int[] spac
 
     public CallNotices Notices => notices;
 
+    /// <summary>Runs on the client's thread once its reply is written.</summary>
+    public Action? AfterReply { get; set; }
+
     /// <summary>Before the first write, says how many keys are written, if the command does not name them.</summary>
     public void ExpectKeys(int count) => redo.ExpectKeys(count);
 
@@ -59,6 +62,31 @@ internal class SlicedCall(SliceServices services, SliceRunner slices, int[] spac
 
     public override void Increment(Key key, RecordKind kind, ReadOnlySpan<byte> element, CounterSum amount) =>
         Writes(key, kind).Increment(kind, element, amount);
+
+    /// <summary>An increment that does not add up if the file is applied again. The key's reservation keeps this node's other ones away.</summary>
+    public void IncrementOnce(Key key, RecordKind kind, byte[] element, CounterSum amount)
+    {
+        Stamp last = Read(key, (call, live) => call.LastIncrementOf(live, kind, element));
+        Writes(key, kind, keepsDeadline: true).IncrementOnce(kind, element, last, amount);
+    }
+
+    /// <summary>Changes parts of the long value that a key has.</summary>
+    public void Patch(Key key, RecordKind kind, IEnumerable<(int Offset, ReadOnlyMemory<byte> Bytes)> parts)
+    {
+        RequireInUse(KindsInUse.PatchTag);
+        Writes(key, kind).Target(kind, LongValueOf(key)!.Dot);
+        foreach ((int offset, ReadOnlyMemory<byte> bytes) in parts)
+        {
+            Writes(key, kind).Loading(Limits.ValuePageBytes).Patch(kind, offset, bytes.Span);
+        }
+    }
+
+    /// <inheritdoc cref="RedoWriter.Prolong"/>
+    public void Prolong(Key key, long deadline, Action restore)
+    {
+        (long old, HandleOf(key).Deadline) = (key.Deadline, deadline);
+        redo.Prolong(Writable(key), old, deadline, restore);
+    }
 
     public override bool Remove(Key key, RecordKind kind, ReadOnlySpan<byte> element)
     {
@@ -146,12 +174,13 @@ internal class SlicedCall(SliceServices services, SliceRunner slices, int[] spac
     public override void FlushAll() => throw Unsupported();
 
     /// <summary>The frame for the next write of a record.</summary>
-    protected RedoOperations Writes(Key key, RecordKind kind)
+    protected RedoOperations Writes(Key key, RecordKind kind) => Writes(key, kind, keepsDeadline: kind != Services.Data.Types.Single?.Kind);
+
+    private RedoOperations Writes(Key key, RecordKind kind, bool keepsDeadline)
     {
         RequireInUse((kind.Indexed ?? kind).Tag);
         byte[] name = Writable(key);
-        bool keepsDeadline = key.Deadline != Cell.NoDeadline && kind != Services.Data.Types.Single?.Kind && !_deleted.Contains(name);
-        return redo.Writes(name, keepsDeadline ? key.Deadline : Cell.NoDeadline).Loading(_deleted.Contains(name) ? 0 : HandleOf(key).AverageBytes);
+        return _deleted.Contains(name) ? redo.Writes(name) : redo.Writes(name, keepsDeadline ? key.Deadline : Cell.NoDeadline).Loading(HandleOf(key).AverageBytes);
     }
 
     /// <summary>Copies a key, deletes it, or both. One pass does both, so that a move deletes exactly what it has copied.</summary>

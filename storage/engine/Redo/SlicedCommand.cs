@@ -42,6 +42,7 @@ internal sealed class SlicedCommand(SliceServices services, Reservation reservat
     private RedoFile? _file;
     private RedoApplier? _applier;
     private ExceptionDispatchInfo? _failure;
+    private Action? _afterReply;
     private bool _isCommitted;
     private bool _isAwaited;
     private bool _hasEnded;
@@ -103,6 +104,7 @@ internal sealed class SlicedCommand(SliceServices services, Reservation reservat
         }
 
         WriteReply(writer);
+        _afterReply?.Invoke();
         return ExecuteOutcome.Done;
     }
 
@@ -135,7 +137,9 @@ internal sealed class SlicedCommand(SliceServices services, Reservation reservat
             {
                 if (attempt == AttemptsMax)
                 {
-                    throw new SliceRefusedException("TRYAGAIN other nodes keep replacing the keys of this command: it was not executed"u8);
+                    throw reservation.IsOfTransaction
+                        ? new NotStageableException()
+                        : new SliceRefusedException("TRYAGAIN other nodes keep replacing the keys of this command: it was not executed"u8);
                 }
             }
         }
@@ -143,11 +147,11 @@ internal sealed class SlicedCommand(SliceServices services, Reservation reservat
         catch (Exception e)
 #pragma warning restore CA1031
         {
-            _isCommitted = _runsAgain = false;
+            (_isCommitted, _runsAgain) = (false, e is NotStageableException);
             _notices.Begin();
             _reply.Clear();
             _reply.Error(ErrorOf(e));
-            _failure = e is SliceRefusedException or IOException or OperationCanceledException ? null : ExceptionDispatchInfo.Capture(e);
+            _failure = e is SliceRefusedException or NotStageableException or IOException or OperationCanceledException ? null : ExceptionDispatchInfo.Capture(e);
         }
     }
 
@@ -192,6 +196,7 @@ internal sealed class SlicedCommand(SliceServices services, Reservation reservat
                 services.Logger.LogError(e, "A command on a large key is stalled and will be retried. Until then its keys can only be deleted.");
             }
 
+            Unlock();
             reservation.Refusal = ErrorOf(e).ToArray();
             return SliceOutcome.Stalled;
         }
@@ -240,7 +245,7 @@ internal sealed class SlicedCommand(SliceServices services, Reservation reservat
 
             (run.Call as SlicedRangeCall)?.ListRanges();
             run.Redo.Flush();
-            _runsAgain = run.Call.RunsAgain;
+            (_runsAgain, _afterReply) = (run.Call.RunsAgain, run.Call.AfterReply);
         }
         catch (KeyVanishedException)
         {
@@ -249,6 +254,11 @@ internal sealed class SlicedCommand(SliceServices services, Reservation reservat
 
         if (_file.Keys.Count > 0)
         {
+            if (reservation.IsOfTransaction && (!services.Context.Cluster.IsAlone || services.Data.HasFollowers()))
+            {
+                services.Logger.LogWarning("A transaction or script did not fit in memory and runs in slices. Readers on replicas can see it in part.");
+            }
+
             Commit(_file);
         }
 
@@ -281,7 +291,7 @@ internal sealed class SlicedCommand(SliceServices services, Reservation reservat
         }
         finally
         {
-            call.DeleteScratchFiles();
+            call.End();
         }
     }
 
@@ -341,6 +351,7 @@ internal sealed class SlicedCommand(SliceServices services, Reservation reservat
 
         _file?.Remove();
         Ticket.Abandon();
+        Unlock();
         _notices.Tell(by: null, hasFlushed: false);
         reservation.Refusal = null;
         services.Commits.Leave(reservation);
@@ -352,6 +363,15 @@ internal sealed class SlicedCommand(SliceServices services, Reservation reservat
             {
                 client!.Resume();
             }
+        }
+    }
+
+    private void Unlock()
+    {
+        if (reservation.Lock is { } held)
+        {
+            reservation.Lock = null;
+            services.Context.Cluster.Fences!.LiftFence(held);
         }
     }
 

@@ -137,6 +137,11 @@ internal sealed class SlicedCommands : IAsyncDisposable
 
         _services.Journal.Room.ReleaseBallastIfShort();
         var running = new SlicedCommand(_services, reservation, ticket);
+        if (ticket.Overflow is { } overflow)
+        {
+            (reservation.Lock, ticket.Overflow) = (overflow.TakeLock(ticket), null);
+        }
+
         ticket.Sliced = running;
         ticket.ReleaseResources();
         var request = new SlicedRequest(

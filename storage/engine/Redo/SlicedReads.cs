@@ -14,6 +14,7 @@ internal abstract class SlicedReads(SliceServices services, SliceRunner slices, 
 {
     private readonly Moment _moment = services.Context.Times.Read();
     private readonly List<Stream> _scratchFiles = [];
+    private readonly List<KeyWatch> _watches = [];
 
     public override bool IsSliced => true;
 
@@ -58,10 +59,25 @@ internal abstract class SlicedReads(SliceServices services, SliceRunner slices, 
         return new Key(this, name, handle);
     }
 
+    /// <summary>Whether a peer has changed a key since <see cref="ReserveAndOpen"/>, so that its reads may disagree.</summary>
+    public bool HasConflict => _watches.Exists(static watch => watch.IsChanged);
+
     /// <summary>Opens a key that the reservation may not include yet.</summary>
+    /// <exception cref="NotStageableException">The reservation's distributed lock does not cover it.</exception>
     public Key ReserveAndOpen(byte[] stored)
     {
+        if (slices.Ticket.Reservation!.Lock?.Partitions.Contains(KeyspaceData.PartitionOf(stored)) == false)
+        {
+            throw new NotStageableException();
+        }
+
         slices.Reserve(StoredName.ForClients(stored).ToArray());
+        if (!IsAlone)
+        {
+            int count = _watches.Count;
+            slices.Read(stored, (call, live) => _watches.AddRange(_watches.Count == count && call.Watch(live) is { } watch ? [watch] : []));
+        }
+
         return OpenStored(stored);
     }
 
@@ -71,6 +87,9 @@ internal abstract class SlicedReads(SliceServices services, SliceRunner slices, 
         ReserveAndOpen(watch.Name);
         return watch.HasChangedBy(_moment.Passed);
     }
+
+    /// <summary>The same for a key that is watched at another node.</summary>
+    public bool ReserveAndFindChanged(ExpectedKey key) => Read(ReserveAndOpen(key.Name), static (call, live) => call.DigestOf(live)) != key.Digest;
 
     public byte[] StoredNameOf(ReadOnlySpan<byte> name) => StoredName.Of(spaces[Database!.Value], name.ToArray());
 
@@ -98,8 +117,12 @@ internal abstract class SlicedReads(SliceServices services, SliceRunner slices, 
         return ScratchFiles.Buffer(_scratchFiles[^1]);
     }
 
-    /// <summary>Deletes the files that the handler has left open, without writing their buffers.</summary>
-    public void DeleteScratchFiles() => _scratchFiles.ForEach(static file => file.Dispose());
+    /// <summary>Ends the watches, and deletes the files that the handler has left open, without writing their buffers.</summary>
+    public void End()
+    {
+        _watches.ForEach(static watch => watch.End());
+        _scratchFiles.ForEach(static file => file.Dispose());
+    }
 
     public override byte[] StoredNameOf(Key key) => HandleOf(key).Name;
 

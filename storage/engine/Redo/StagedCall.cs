@@ -14,6 +14,7 @@ namespace Marekvs.Storage.Engine.Redo;
 internal sealed class StagedCall(SlicedCall live, ISession session) : StagedKeyspace(live)
 {
     private readonly List<Action> _undos = [];
+    private readonly List<(CommandSpec Command, KeptArguments Args)> _tracked = [];
 
     // A script's interpreter must not see an exception, so it is thrown when the script has returned.
     private ExceptionDispatchInfo? _failure;
@@ -33,7 +34,7 @@ internal sealed class StagedCall(SlicedCall live, ISession session) : StagedKeys
 
     public void Run(Transaction transaction, RespWriter writer) => Run(() =>
     {
-        transaction.IsAborted = transaction.Watches.Any(Live.ReserveAndFindChanged);
+        transaction.IsAborted = transaction.Watches.Any(Live.ReserveAndFindChanged) || transaction.Expected.Any(Live.ReserveAndFindChanged);
         if (transaction.IsAborted)
         {
             writer.Write(Reply.NilArray);
@@ -128,19 +129,38 @@ internal sealed class StagedCall(SlicedCall live, ISession session) : StagedKeys
         {
             commands();
             WriteRedo();
-        }
-        catch (Exception failure)
-        {
-            session.State = state;
-            Live.Notices.Begin();
-            Undo(kept: 0);
-            if (failure is not NotStageableException)
+            if (Live.HasConflict)
             {
-                throw;
+                throw new KeyVanishedException();
             }
 
-            Live.RunAgainAfterSlices();
+            Live.AfterReply = _tracked.Count > 0 ? InvalidateReads : null;
         }
+        catch
+        {
+            session.State = state;
+            Undo(kept: 0);
+            if (Live.HasConflict)
+            {
+                // Reads that disagree can make a handler fail in any way.
+                throw new KeyVanishedException();
+            }
+
+            throw;
+        }
+    }
+
+    /// <summary>The client must not cache what it has read: the keys were released before it gets the reply.</summary>
+    private void InvalidateReads()
+    {
+        _tracked.ForEach(read => session.Track(read.Command, read.Args.Value));
+        var notices = new CallNotices(Live.Services.Notifications);
+        foreach (byte[] name in Names)
+        {
+            notices.AddChange(name);
+        }
+
+        notices.Tell(by: null, hasFlushed: false);
     }
 
     /// <summary>Runs a command, and again if its handler asks for slices. An error rolls back what it did, except the commands that it ran.</summary>
@@ -180,6 +200,11 @@ internal sealed class StagedCall(SlicedCall live, ISession session) : StagedKeys
             if (reply.IsError)
             {
                 writer.RollBackTo(mark);
+            }
+
+            if (session.TracksReads && last.IsReading)
+            {
+                _tracked.Add((command, new KeptArguments(args)));
             }
 
             if (!last.RunsAgain || (reply.IsError && isSliced))

@@ -30,15 +30,20 @@ internal sealed class StagedKey : KeyLayer
 
     public bool HasRows => _rows is not null;
 
+    /// <summary>Its changes to a long value, which may be its own.</summary>
+    public StagedPatches? Patches { get; private set; }
+
+    public override bool ShowsLive => !IsReplaced && Below.ShowsLive;
+
     public override long Count(KeyType type) => type.IsSingle ? (Type == type ? 1 : 0) : IsReplaced || HasRows ? CountOf(type.Kind) : Below.Count(type);
 
     public override long CountOf(RecordKind kind) => (IsReplaced ? 0 : Below.CountOf(kind)) + (_added?.GetValueOrDefault(kind) ?? 0);
 
     public override StagedRecord? Find(RecordKind kind, ReadOnlySpan<byte> element)
     {
-        if (_parts is not null && kind == Type!.Kind)
+        if ((Patches is not null || _parts is not null) && kind == Type!.Kind)
         {
-            return new StagedRecord(ReadParts(0, (int)_parts.Length), Counter: null, Deadline, default);
+            return new StagedRecord(Patches?.Read(0, Patches.Length) ?? ReadParts(0, (int)_parts!.Length), Counter: null, Deadline, default);
         }
 
         StagedRecord? record = Read(kind, element).Record;
@@ -115,16 +120,19 @@ internal sealed class StagedKey : KeyLayer
         return [.. names.Where(name => FindRow(kind, name) is null or { Record.Created: 0 }), .. created.OrderBy(static row => row.Created).Select(static row => row.Name)];
     }
 
-    public override int PagedLength(RecordKind kind) => !IsReplaced ? Below.PagedLength(kind) : kind == Type?.Kind ? (int)(_parts?.Length ?? 0) : 0;
+    public override int PagedLength(RecordKind kind) =>
+        kind != Type?.Kind ? 0 : Patches?.Length ?? (IsReplaced ? (int)(_parts?.Length ?? 0) : Below.PagedLength(kind));
 
-    public override ReadOnlySpan<byte> ReadPart(RecordKind kind, int offset, int limit) => !IsReplaced ? Below.ReadPart(kind, offset, limit)
-        : _parts is not null ? ReadParts(offset, Math.Min(limit - offset, Limits.ValuePartBytes))
-        : Find(kind, default) is { } record ? record.Payload.Span[offset..limit]
-        : default;
+    public override ReadOnlySpan<byte> ReadPart(RecordKind kind, int offset, int limit) =>
+        Patches is null ? ReadUnpatched(kind, offset, limit) : Patches.Read(offset, Math.Min(limit - offset, Limits.ValuePartBytes));
 
     /// <summary>The elements of a kind that this layer has written or removed.</summary>
     public IEnumerable<(byte[] Name, StagedRow Row)> RowsOf(RecordKind kind) =>
         Walk(kind, [kind.Tag], reverse: false).Select(row => (ElementSuffix.NameIn(kind, row.Key.Span).ToArray(), StagedRow.Decode(row.Value)));
+
+    /// <summary>Those of them that are in a list of names, in its order.</summary>
+    public IEnumerable<(byte[] Name, StagedRow Row)> RowsOf(RecordKind kind, List<byte[]> names) =>
+        names.Select(name => (Name: name, Row: FindRow(kind, name))).Where(static one => one.Row is not null).Select(static one => (one.Name, one.Row!.Value));
 
     /// <summary>An element as it is now, to be passed to <see cref="Write"/>.</summary>
     public StagedRow Read(RecordKind kind, ReadOnlySpan<byte> element) =>
@@ -169,9 +177,17 @@ internal sealed class StagedKey : KeyLayer
         _parts.Write(part);
     }
 
+    /// <summary>Lays bytes over the key's value, which has no counter.</summary>
+    public void Patch(RecordKind kind, int offset, ReadOnlySpan<byte> bytes)
+    {
+        Patches ??= new StagedPatches(
+            _area.Nodes, PagedLength(kind) is > 0 and int length ? length : Find(kind, default)!.Value.Payload.Length, (from, limit) => ReadUnpatched(kind, from, limit));
+        Patches.Write(offset, bytes);
+    }
+
     public void SetDeadline(long deadline) => Deadline = Type is null ? Cell.NoDeadline : deadline;
 
-    public void Delete() => (Type, Deadline, IsReplaced, _rows, _added, _parts) = (null, Cell.NoDeadline, true, null, null, null);
+    public void Delete() => (Type, Deadline, IsReplaced, _rows, _added, _parts, Patches) = (null, Cell.NoDeadline, true, null, null, null, null);
 
     /// <summary>A key goes with its last independent element.</summary>
     public void DeleteIfEmpty()
@@ -192,6 +208,12 @@ internal sealed class StagedKey : KeyLayer
 
         (Below as StagedKey)?.DetachFromExpiringElements();
         IsReplaced = Below is LiveKey { HasElementDeadlines: true };
+        if (IsReplaced && !_area.IsAlone)
+        {
+            // The copy would overwrite what peers write meanwhile.
+            throw new NotStageableException();
+        }
+
         foreach (RecordKind kind in IsReplaced ? Type!.Kinds : [])
         {
             for (ElementCursor walk = Below.ScanInserted(kind) ?? Below.Scan(kind, default, reverse: false); walk.MoveNext();)
@@ -226,6 +248,11 @@ internal sealed class StagedKey : KeyLayer
             }
         }
 
+        foreach ((int offset, ReadOnlyMemory<byte> bytes) in Patches?.Blocks() ?? [])
+        {
+            outer.Patch(Type.Kind, offset, bytes.Span);
+        }
+
         outer.Deadline = Deadline;
         Discard();
         return outer;
@@ -236,6 +263,7 @@ internal sealed class StagedKey : KeyLayer
     {
         _rows?.Forget();
         _parts?.Dispose();
+        Patches?.Discard();
     }
 
     private StagedRow? FindRow(RecordKind kind, ReadOnlySpan<byte> element) =>
@@ -264,6 +292,11 @@ internal sealed class StagedKey : KeyLayer
         (_rows ??= new ScratchTree(_area.Nodes)).Put(_area.SuffixOf(kind, element), _area.Encode(row));
         (_added ??= [])[kind] = _added.GetValueOrDefault(kind) + row.Weight - old.Weight;
     }
+
+    private ReadOnlySpan<byte> ReadUnpatched(RecordKind kind, int offset, int limit) => !IsReplaced ? Below.ReadPart(kind, offset, limit)
+        : _parts is not null ? ReadParts(offset, Math.Min(limit - offset, Limits.ValuePartBytes))
+        : FindRow(kind, default)?.Record is { } record ? record.Payload.Span[offset..limit]
+        : default;
 
     private byte[] ReadParts(int offset, int count)
     {

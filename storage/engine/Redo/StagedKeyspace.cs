@@ -14,8 +14,12 @@ internal abstract class StagedKeyspace(SlicedCall live) : KeyspaceCall
     /// <summary>A shorter range is removed by its handler, which holds the names meanwhile.</summary>
     private const int RangeElementsMin = 16;
 
+    /// <summary>About the memory of a key that is written.</summary>
+    private const int KeyBytes = 1024;
+
     private readonly StagingArea _area = new(live, live.Services.Data.Types);
     private readonly OrderedDictionary<byte[], Slot> _slots = new(SuffixComparer.Instance);
+    private HeapMeter _memory = new(live.Services.Data.Room);
 
     public override long Now => live.Now;
 
@@ -27,9 +31,9 @@ internal abstract class StagedKeyspace(SlicedCall live) : KeyspaceCall
 
     public override Origin Origin => live.Origin;
 
-    public override bool IsAlone => true;
+    public override bool IsAlone => live.IsAlone;
 
-    public override long ArrivedThrough => long.MaxValue;
+    public override long ArrivedThrough => live.ArrivedThrough;
 
     public override int Databases => live.Databases;
 
@@ -47,6 +51,9 @@ internal abstract class StagedKeyspace(SlicedCall live) : KeyspaceCall
 
     protected SlicedCall Live => live;
 
+    /// <summary>The stored names of the keys that have been opened.</summary>
+    protected IEnumerable<byte[]> Names => _slots.Keys;
+
     /// <summary>The innermost command that is running.</summary>
     protected StagedStep Step { get; set; } = new(Depth: 0);
 
@@ -59,6 +66,7 @@ internal abstract class StagedKeyspace(SlicedCall live) : KeyspaceCall
         byte[] stored = live.StoredNameOf(name);
         if (!_slots.TryGetValue(stored, out Slot? slot))
         {
+            _memory.Add(KeyBytes + stored.Length);
             _slots[stored] = slot = new Slot(stored, new LiveKey(live, stored));
         }
 
@@ -95,7 +103,7 @@ internal abstract class StagedKeyspace(SlicedCall live) : KeyspaceCall
 
     public override IReadOnlyList<CellDot> DotsOf(Key key, RecordKind kind, ReadOnlySpan<byte> element) => Reading(key).DotsOf(kind, element);
 
-    public override bool HasAllUpTo(Key key, Dot dot) => true;
+    public override bool HasAllUpTo(Key key, Dot dot) => IsAlone || live.HasAllUpTo(SlotOf(key).Live.Key, dot);
 
     public override int PagedLength(Key key, RecordKind kind) => Reading(key).PagedLength(kind);
 
@@ -137,7 +145,7 @@ internal abstract class StagedKeyspace(SlicedCall live) : KeyspaceCall
         }
 
         byte[] merged = kind.Merge is not null && old.Record is { } before ? MergedPayloads.Of(kind, before.Payload.Span, payload) : payload.ToArray();
-        staged.Write(kind, element, old, new StagedRecord(merged, Counter: null, deadline, Dot));
+        staged.Write(kind, element, old, new StagedRecord(merged, Counter: null, deadline, Dot, State: options.State));
         staged.SetDeadline(isSingle ? deadline : staged.Deadline);
         return isNew;
     }
@@ -146,21 +154,44 @@ internal abstract class StagedKeyspace(SlicedCall live) : KeyspaceCall
 
     public override void PutPart(Key key, RecordKind kind, int offset, ReadOnlySpan<byte> part, int length) => Writing(key).WritePart(kind, offset, part);
 
-    public override bool TryPatch(Key key, RecordKind kind, int offset, ReadOnlySpan<byte> bytes, PatchKind meaning) =>
-        Math.Max(PagedLength(key, kind), offset + bytes.Length) > Limits.ValuePartBytes ? throw new NotStageableException() : false;
+    public override bool TryPatch(Key key, RecordKind kind, int offset, ReadOnlySpan<byte> bytes, PatchKind meaning)
+    {
+        KeyLayer layer = SlotOf(key).Top;
+        bool isLong = layer.PagedLength(kind) > 0;
+        StagedRecord? whole = isLong ? null : layer.Find(kind, default);
+        if (!IsAlone && layer.ShowsLive && (isLong || whole?.Payload.Length > ValuePatches.WholeBytesMax))
+        {
+            // Neither blocks nor a whole value would merge with the patches of peers.
+            throw new NotStageableException();
+        }
+
+        if (!isLong && (layer.ShowsLive || whole is not { Counter: null } own || Math.Max(own.Payload.Length, offset + bytes.Length) <= Limits.ValuePartBytes))
+        {
+            return false;
+        }
+
+        Writing(key).Patch(kind, offset, bytes);
+        return true;
+    }
 
     public override void Increment(Key key, RecordKind kind, ReadOnlySpan<byte> element, CounterSum amount)
     {
         StagedKey staged = Writing(key, changesElements: true);
         StagedRow old = staged.Read(kind, element);
-        StagedRecord record = old.Record ?? StagedRecord.Empty;
-        staged.Write(kind, element, old, record with { Counter = record.Counter + amount ?? amount });
+
+        // In a cluster, a new counter adds to one that a peer creates meanwhile.
+        bool isAdded = !IsAlone && (!_area.IsSingle(kind) || SlotOf(key).Live.Type is null);
+        StagedRecord record = old.Record ?? StagedRecord.Empty with { Added = isAdded ? default(CounterSum) : null };
+        staged.Write(kind, element, old, record with { Counter = record.Counter + amount ?? amount, Added = record.Added + amount });
     }
 
     public override bool Amend(Key key, RecordKind kind, ReadOnlySpan<byte> element, ReadOnlySpan<byte> payload)
     {
+        // It is written as a put, which would survive a peer's removal of the live element.
         byte[] amendment = payload.ToArray();
-        return Change(key, kind, element, record => record with { Payload = MergedPayloads.Of(kind, record.Payload.Span, amendment) });
+        return Change(key, kind, element, record => IsAlone || record.Added is null
+            ? record with { Payload = MergedPayloads.Of(kind, record.Payload.Span, amendment), Added = null }
+            : throw new NotStageableException());
     }
 
     public override bool SetElementDeadline(Key key, RecordKind kind, ReadOnlySpan<byte> element, long deadline) =>
@@ -169,7 +200,7 @@ internal abstract class StagedKeyspace(SlicedCall live) : KeyspaceCall
     public override bool Remove(Key key, RecordKind kind, ReadOnlySpan<byte> element) =>
         _area.IsSingle(kind) ? Delete(key) : Change(key, kind, element, static _ => null);
 
-    /// <remarks>There are no concurrent writes to outlast.</remarks>
+    /// <remarks>Only types that are not staged in a cluster use it.</remarks>
     public override bool RemoveFinally(Key key, RecordKind kind, ReadOnlySpan<byte> element) => Remove(key, kind, element);
 
     public override void RemoveAt(Key key, RecordKind kind, ElementCursor walk) => Remove(key, kind, walk.Element);
@@ -200,7 +231,7 @@ internal abstract class StagedKeyspace(SlicedCall live) : KeyspaceCall
     public override void Copy(Key source, Key destination)
     {
         KeyLayer from = Reading(source);
-        KeyType type = from.Type!;
+        KeyType type = NotStageableException.Check(from.Type!, IsAlone);
         if (from.PagedLength(type.Kind) is > 0 and int length && NeedsParts(destination, type.Kind, length))
         {
             StagedWrites.CopyParts(from, destination, type.Kind, length);
@@ -286,7 +317,7 @@ internal abstract class StagedKeyspace(SlicedCall live) : KeyspaceCall
         int created = 0;
         foreach (Slot slot in Step.Written.Cast<Slot>())
         {
-            StagedWrites.Write((StagedKey)slot.Top, slot.Live.Key);
+            new StagedWrites(live, (StagedKey)slot.Top, slot.Live).Write();
             if (slot is { Live.Type: null, Top.Type: not null })
             {
                 live.Notices.AddNew(created++, slot.Name);

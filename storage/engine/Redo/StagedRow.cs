@@ -22,8 +22,8 @@ internal readonly record struct StagedRow(bool IsBelow, StagedRecord? Record)
 
         (long created, long deadline) = ((long)reader.ReadVarint(), Cell.NoDeadline - (long)reader.ReadVarint());
         var dot = new Dot(new Stamp((ulong)reader.ReadVarint()), new Origin((uint)reader.ReadVarint()));
-        CounterSum? counter = reader.ReadByte() == 0 ? null : CounterSum.Read(ref reader);
-        return new StagedRow(isBelow, new StagedRecord(bytes[reader.Position..], counter, deadline, dot, created));
+        (CounterSum? counter, CounterSum? added, var state) = (ReadSum(ref reader), ReadSum(ref reader), (DotState)reader.ReadByte());
+        return new StagedRow(isBelow, new StagedRecord(bytes[reader.Position..], counter, deadline, dot, created, added, state));
     }
 
     public void Encode(RecordWriter writer)
@@ -39,9 +39,18 @@ internal readonly record struct StagedRow(bool IsBelow, StagedRecord? Record)
         writer.WriteVarint((ulong)(Cell.NoDeadline - record.Deadline));
         writer.WriteVarint(record.Dot.Stamp.Value);
         writer.WriteVarint(record.Dot.Origin.Value);
-        writer.WriteByte(record.Counter is null ? (byte)0 : (byte)1);
-        record.Counter?.Write(writer);
+        WriteSum(writer, record.Counter);
+        WriteSum(writer, record.Added);
+        writer.WriteByte((byte)record.State);
         writer.WriteBytes(record.Payload.Span);
+    }
+
+    private static CounterSum? ReadSum(ref RecordReader reader) => reader.ReadByte() == 0 ? null : CounterSum.Read(ref reader);
+
+    private static void WriteSum(RecordWriter writer, CounterSum? sum)
+    {
+        writer.WriteByte(sum is null ? (byte)0 : (byte)1);
+        sum?.Write(writer);
     }
 }
 
@@ -51,7 +60,10 @@ internal readonly record struct StagedRow(bool IsBelow, StagedRecord? Record)
 /// <param name="Deadline">Its own deadline.</param>
 /// <param name="Dot">The visible write.</param>
 /// <param name="Created">Its place among the elements that the transaction has created; 0 if the layer below has created it.</param>
-internal readonly record struct StagedRecord(ReadOnlyMemory<byte> Payload, CounterSum? Counter, long Deadline, Dot Dot, long Created = 0)
+/// <param name="Added">The sum of the transaction's increments; null if the whole record has to be written.</param>
+/// <param name="State">How the transaction's write merges with concurrent ones.</param>
+internal readonly record struct StagedRecord(
+    ReadOnlyMemory<byte> Payload, CounterSum? Counter, long Deadline, Dot Dot, long Created = 0, CounterSum? Added = null, DotState State = DotState.Live)
 {
     public static StagedRecord Empty { get; } = new(default, Counter: null, Cell.NoDeadline, default);
 

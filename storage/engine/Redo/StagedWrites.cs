@@ -5,54 +5,11 @@ using Marekvs.Storage.Engine.Execution;
 
 namespace Marekvs.Storage.Engine.Redo;
 
-/// <summary>Writes the final state of a staged key to the redo file, so that applying it twice, or late, gives the same result.</summary>
-internal static class StagedWrites
+/// <summary>Writes the changes of a staged key to the redo file, so that applying it twice, or late, gives the same result.</summary>
+/// <remarks>What the transaction has not changed is left alone, because a peer may be writing it.</remarks>
+internal sealed class StagedWrites(SlicedCall call, StagedKey staged, LiveKey live)
 {
-    public static void Write(StagedKey staged, Key key)
-    {
-        // The old deadline may pass before the file is applied, and rows are not in insertion order.
-        bool isRewritten = staged.IsReplaced || staged.Deadline > key.Deadline ||
-            (staged.HasRows && staged.Type!.Kinds.Any(kind => kind.InsertionOrderMax > 0 && staged.ListInserted(kind) is not null));
-        if (isRewritten && (key.Exists || staged.Type is not null))
-        {
-            key.Delete();
-        }
-
-        if (staged.Type is not { } type)
-        {
-            return;
-        }
-
-        foreach (RecordKind kind in type.Kinds.OrderBy(static kind => kind.IsDependent))
-        {
-            if (!isRewritten)
-            {
-                WriteChanged(staged, key, kind);
-            }
-            else if (type.IsSingle)
-            {
-                WriteValue(staged, key, kind);
-            }
-            else
-            {
-                WriteAll(staged, key, kind);
-            }
-        }
-
-        // Removals come last, so that the key exists throughout.
-        foreach (RecordKind kind in isRewritten ? [] : type.Kinds)
-        {
-            foreach ((byte[] name, _) in staged.RowsOf(kind).Where(static element => element.Row.Weight < 0))
-            {
-                key.Remove(kind, name);
-            }
-        }
-
-        if (staged.Deadline != (isRewritten ? Cell.NoDeadline : key.Deadline))
-        {
-            key.SetDeadline(staged.Deadline);
-        }
-    }
+    private Key Key => live.Key;
 
     /// <summary>Writes a long value part by part.</summary>
     public static void CopyParts(KeyLayer source, Key destination, RecordKind kind, int length)
@@ -63,42 +20,141 @@ internal static class StagedWrites
         }
     }
 
-    private static void WriteValue(StagedKey staged, Key key, RecordKind kind)
+    public void Write()
     {
-        if (staged.PagedLength(kind) is > 0 and int length && key.NeedsParts(kind, length))
+        if (staged.Type is not { } type)
         {
-            CopyParts(staged, key, kind, length);
-        }
-        else
-        {
-            KeyCopying.WriteRecord(key, kind, default, staged.Find(kind, default)!.Value.Value, isSingle: true);
-        }
-    }
-
-    private static void WriteAll(StagedKey staged, Key key, RecordKind kind)
-    {
-        for (ElementCursor walk = staged.ScanInserted(kind) ?? staged.Scan(kind, default, reverse: false); walk.MoveNext();)
-        {
-            KeyCopying.WriteRecord(key, kind, walk.Element, walk.Value, isSingle: false);
-        }
-    }
-
-    private static void WriteChanged(StagedKey staged, Key key, RecordKind kind)
-    {
-        foreach ((byte[] name, StagedRow row) in staged.RowsOf(kind))
-        {
-            if (row.Record is not { } record)
+            if (Key.Exists)
             {
+                Key.Delete();
+            }
+
+            return;
+        }
+
+        CounterSum? added = type.IsSingle && staged.IsReplaced && staged.PagedLength(type.Kind) == 0 ? staged.Find(type.Kind, default)!.Value.Added : null;
+        bool replaces = staged.IsReplaced && added is null;
+        if (replaces)
+        {
+            Key.Delete();
+        }
+        else if (staged.Deadline > live.Deadline)
+        {
+            call.Prolong(Key, staged.Deadline, Restore);
+        }
+
+        if (!type.IsSingle)
+        {
+            WriteElements(type);
+        }
+        else if (replaces)
+        {
+            WriteValue(type.Kind);
+        }
+        else if (added is { } amount)
+        {
+            call.IncrementOnce(Key, type.Kind, element: [], amount);
+        }
+        else if (staged.Patches is { } patches)
+        {
+            call.Patch(Key, type.Kind, patches.Blocks());
+        }
+
+        if (staged.Deadline < (replaces ? Cell.NoDeadline : live.Deadline))
+        {
+            Key.SetDeadline(staged.Deadline);
+        }
+    }
+
+    private static IEnumerable<RecordKind> IndependentFirst(KeyType type) => type.Kinds.OrderBy(static kind => kind.IsDependent);
+
+    /// <summary>Writes the whole key, over whatever an interrupted attempt has restored.</summary>
+    private void Restore()
+    {
+        KeyType type = NotStageableException.Check(staged.Type!, call.IsAlone);
+        foreach (RecordKind kind in IndependentFirst(type))
+        {
+            if (type.IsSingle)
+            {
+                WriteValue(kind);
                 continue;
             }
 
-            // A put would be merged with the old payload, and an increment added to the old sum.
-            if ((row.IsBelow && record.Created > 0) || record is { Counter: not null, Payload.IsEmpty: true })
+            for (ElementCursor walk = staged.ScanInserted(kind) ?? staged.Scan(kind, default, reverse: false); walk.MoveNext();)
             {
-                key.Remove(kind, name);
+                Key.Remove(kind, walk.Element);
+                KeyCopying.WriteRecord(Key, kind, walk.Element, walk.Value, isSingle: false);
             }
-
-            KeyCopying.WriteRecord(key, kind, name, record.Value, isSingle: false);
         }
+
+        Key.SetDeadline(staged.Deadline);
+    }
+
+    private void WriteValue(RecordKind kind)
+    {
+        if (staged.PagedLength(kind) is > 0 and int length && Key.NeedsParts(kind, length))
+        {
+            CopyParts(staged, Key, kind, length);
+        }
+        else
+        {
+            WriteRecord(kind, element: [], staged.Find(kind, default)!.Value, removesFirst: false);
+        }
+    }
+
+    private void WriteElements(KeyType type)
+    {
+        foreach (RecordKind kind in IndependentFirst(type))
+        {
+            List<byte[]>? order = kind.InsertionOrderMax > 0 && staged.HasRows ? staged.ListInserted(kind) : null;
+            foreach ((byte[] name, StagedRow row) in order is null ? staged.RowsOf(kind) : staged.RowsOf(kind, order))
+            {
+                if (row.Record is { } record)
+                {
+                    WriteElement(kind, name, record, existed: row.IsBelow, isOrdered: order is not null);
+                }
+            }
+        }
+
+        // Removals come last, so that the key exists throughout.
+        foreach (RecordKind kind in staged.IsReplaced ? [] : type.Kinds)
+        {
+            foreach ((byte[] name, _) in staged.RowsOf(kind).Where(static element => element.Row.Weight < 0))
+            {
+                Key.Remove(kind, name);
+            }
+        }
+    }
+
+    private void WriteElement(RecordKind kind, byte[] name, StagedRecord record, bool existed, bool isOrdered)
+    {
+        bool isRecreated = record.Created > 0 && (existed || (staged.IsReplaced && live.Type is not null));
+        if (record.Added is not { } amount || isRecreated)
+        {
+            // A put would be merged with the old payload, and keep its place in insertion order.
+            WriteRecord(kind, name, record, removesFirst: record.Created > 0 && !staged.IsReplaced && (existed || isOrdered));
+            return;
+        }
+
+        if (amount != default || !existed)
+        {
+            call.IncrementOnce(Key, kind, name, amount);
+        }
+
+        if (record.Deadline != Cell.NoDeadline)
+        {
+            Key.SetElementDeadline(kind, name, record.Deadline);
+        }
+    }
+
+    private void WriteRecord(RecordKind kind, byte[] element, StagedRecord record, bool removesFirst)
+    {
+        // An increment must not add up if the file is applied again.
+        if (removesFirst || record is { Counter: not null, Payload.IsEmpty: true })
+        {
+            Key.Remove(kind, element);
+        }
+
+        KeyCopying.WriteRecord(Key, kind, element, record.Value, staged.Type!.IsSingle, record.State);
     }
 }

@@ -16,10 +16,12 @@ internal sealed class StagingArea(KeyspaceCall call, KeyTypeCatalog types)
 
     public ScratchNodes Nodes { get; } = new(call.WorkingBytes, call.CreateScratchFile);
 
+    public bool IsAlone => call.IsAlone;
+
     public bool IsSingle(RecordKind kind) => kind == types.Single?.Kind;
 
     /// <summary>The type of a key that is given a record of some kind.</summary>
-    public KeyType TypeOf(RecordKind kind) => NotStageableException.Check(types.TypeOf(kind.Tag))!;
+    public KeyType TypeOf(RecordKind kind) => NotStageableException.Check(types.TypeOf(kind.Tag)!, call.IsAlone);
 
     public Stream CreateFile() => call.CreateScratchFile();
 

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Marekvs.Abstractions;
+using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Records;
 
 namespace Marekvs.Storage.Engine.Resident;
@@ -85,6 +86,9 @@ internal sealed class Reservation(byte[][] names) : ICallObstacle
 
     /// <summary>Whether it belongs to a transaction or script, and grows with the keys that this opens. Two of those could deadlock.</summary>
     public bool IsOfTransaction { get; init; }
+
+    /// <summary>The distributed lock that a transaction holds on the partitions of its keys, if any.</summary>
+    public Fence? Lock { get; set; }
 
     public int KeyCount => _names.Count;
 

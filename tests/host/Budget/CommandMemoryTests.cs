@@ -20,17 +20,10 @@ public sealed class CommandMemoryTests
     /// <summary>A long write also has a slice and a checkpoint in progress.</summary>
     private const int WriteBound = 8 * Budget;
 
-    private const string NoLongerOffends = "stays within the bound: remove it from the known offenders and from docs/sizing.md";
+    private const string IsNotCaught = "stays within the bound";
 
     /// <summary>A request or reply may exist in several buffers, each of which grows by doubling.</summary>
     private const int BytesPerByteTransferred = 6;
-
-    /// <summary>The cases that exceed the bound, each with its datasets. docs/sizing.md lists them for users.</summary>
-    private static readonly Dictionary<string, string> KnownOffenders = new()
-    {
-        // In a cluster, a script or transaction holds all that it changes.
-        ["EVAL \"return redis.call('SUNIONSTORE', 'whole', 'set')\" 0"] = "large",
-    };
 
     /// <summary>Commands and containers that never look at stored data. SHUTDOWN writes what SAVE does, and leaves no node to measure.</summary>
     private static readonly string[] WithoutData =
@@ -70,7 +63,6 @@ public sealed class CommandMemoryTests
                    !WithoutData.Contains(row.Name.TrimStart('_').Split('|')[0]) || WithData.Contains(row.Name)
                where !commands.Any(command => $"{command} ".StartsWith($"{row.Name.TrimStart('_').Replace('|', ' ')} ", StringComparison.Ordinal))
                select row.Name,
-            .. KnownOffenders.Keys.Except(commands),
         ];
         Assert.IsEmpty(missing, $"cases.txt lacks {string.Join(", ", missing)}");
     }
@@ -78,23 +70,22 @@ public sealed class CommandMemoryTests
     [TestMethod]
     [DynamicData(nameof(Sections))]
     public Task Commands_OnDataBeyondTheBudget_ReplyWithinTheBound(string section, string dataset) => CheckAsync(
-        CaseFile.Sections.Single(one => one.Name == section), Dataset.All.Single(data => data.Name == dataset),
-        offends: command => KnownOffenders.GetValueOrDefault(command, "").Contains(dataset, StringComparison.Ordinal));
+        CaseFile.Sections.Single(one => one.Name == section), Dataset.All.Single(data => data.Name == dataset), offends: false);
 
     /// <summary>The first holds what it reads in a list of its own. The second reads nothing and leaves one small key, so only its
-    /// undo steps and its journal entry are large.</summary>
+    /// undo steps and its journal entry are large. SCAN keeps it from running in slices.</summary>
     [TestMethod]
     [DataRow("local all = {} for i = 0, 299 do all[i] = redis.call('LINDEX', 'list', i) end return 1")]
-    [DataRow("for i = 0, 299 do redis.call('SET', 'new', ARGV[1]) end return 1")]
+    [DataRow("redis.call('SCAN', 0) for i = 0, 299 do redis.call('SET', 'new', ARGV[1]) end return 1")]
     public Task Measurement_PlantedOffender_IsCaught(string script) =>
-        CheckAsync(new("planted", [], [new($"EVAL \"{script}\" 0 #0", "1")]), Dataset.All[1], offends: _ => true);
+        CheckAsync(new("planted", [], [new($"EVAL \"{script}\" 0 #0", "1")]), Dataset.All[1], offends: true);
 
-    private static async Task CheckAsync(CaseFile.Section section, Dataset data, Predicate<string> offends)
+    private static async Task CheckAsync(CaseFile.Section section, Dataset data, bool offends)
     {
         List<string> failures = await RunAsync(section, data, offends);
 
         // The runtime trims the pooled buffers of earlier tests at times of its own. That can hide growth, but never fake it.
-        for (int run = 1; run < 3 && failures.Count > 0 && failures.All(one => one.EndsWith(NoLongerOffends, StringComparison.Ordinal)); run++)
+        for (int run = 1; run < 3 && failures.Count > 0 && failures.All(one => one.EndsWith(IsNotCaught, StringComparison.Ordinal)); run++)
         {
             failures = await RunAsync(section, data, offends);
         }
@@ -102,7 +93,7 @@ public sealed class CommandMemoryTests
         Assert.IsEmpty(failures, $"\n{string.Join('\n', failures)}");
     }
 
-    private static async Task<List<string>> RunAsync(CaseFile.Section section, Dataset data, Predicate<string> offends)
+    private static async Task<List<string>> RunAsync(CaseFile.Section section, Dataset data, bool offends)
     {
         var memory = new LiveMemory();
         using TemporaryDirectory directory = (await FillAsync(data)).Copy();
@@ -131,9 +122,9 @@ public sealed class CommandMemoryTests
             {
                 failures.Add($"{one.Command}: expected {data.Evaluate(one.Reply)}, got {reply}");
             }
-            else if (exceeds != offends(one.Command))
+            else if (exceeds != offends)
             {
-                failures.Add($"{one.Command}: {(exceeds ? $"{peak / 1024} KB exceeds the bound" : NoLongerOffends)}");
+                failures.Add($"{one.Command}: {(exceeds ? $"{peak / 1024} KB exceeds the bound" : IsNotCaught)}");
             }
         }
 
