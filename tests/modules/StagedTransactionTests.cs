@@ -36,6 +36,11 @@ public sealed class StagedTransactionTests
             "(BF.ADD|BF.EXISTS|CF.ADD|CF.DEL|CF.COUNT|PFADD|TOPK.ADD|TDIGEST.ADD) (a|b) %", "(CMS.INITBYDIM (a|b) 20 3|TOPK.RESERVE (a|b) 3 8 3 1|TDIGEST.CREATE (a|b))",
             "CMS.INCRBY (a|b) % #", "CMS.MERGE a 2 a b", "PFMERGE (a b|b a)", "PFCOUNT a b", "(COPY (a b|b a) REPLACE|DEL (a|b))",
         ], "DUMP"),
+        ["vectors"] = (
+        [
+            "VADD (a|b) VALUES 2 # (1|-3) e% NOQUANT (|SETATTR {})", "(VREM|VEMB|VGETATTR|VISMEMBER) (a|b) e%", "VSETATTR (a|b) e% {}", "(VCARD|VDIM) (a|b)", "VRANGE a - + 3",
+            "FT.SUGADD s w% # (|INCR|PAYLOAD p%)", "FT.SUGDEL s w%", "FT.SUGGET s w WITHSCORES WITHPAYLOADS", "FT.SUGLEN s", "(COPY|RENAME) (a b|b a)", "PEXPIRE (a|b|s) #000",
+        ], "VCARD"),
         ["long strings"] = (
         [
             "SETRANGE (a|b) (#|1023|6553#|7000#|30000#) (x|%%%|%)", "(SETBIT (a|b) (#|56000#) (0|1)|APPEND (a|b) %|BITFIELD (a|b) INCRBY u16 (8184|60000#) #)",
@@ -275,8 +280,7 @@ public sealed class StagedTransactionTests
 
     [TestMethod]
     [DataRow("TS.ADD k 5 1.5", "TS.RANGE k - +; TS.GET k; EXPIRE k 90")]
-    [DataRow("VADD k VALUES 2 1 0 e", "VSIM k ELE e; VEMB k e; DEL k")]
-    [DataRow("FT.SUGADD k word 1", "FT.SUGGET k wo; SET k v")]
+    [DataRow("TS.ADD k 5 1.5", "TS.INFO k; SET k v")]
     public async Task Type_ThatCannotBeStaged_CanBeReadAndDeleted(string fill, string commands)
     {
         await using KeyspaceRunner plain = Open(new RunnerSettings());

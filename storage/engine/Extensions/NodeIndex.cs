@@ -43,7 +43,14 @@ internal sealed class NodeIndex(ChangeSubscriptions subscriptions, ChangeSubscri
 
     public HashSet<byte[]>? PendingKeys(KeyspaceCall call, out int space)
     {
-        var running = (EngineCall)call;
+        if (call is not EngineCall running)
+        {
+            // A staged transaction cannot list keys.
+            call.RunElsewhere();
+            space = 0;
+            return null;
+        }
+
         int own = space = StoredName.SpaceOf(running.NameOf([]));
         List<byte[]> stored = [.. running.Effects.Touched.Where(entry => StoredName.SpaceOf(entry.Name) == own).Select(static entry => entry.Name)];
         for (ushort partition = 0; partition < Limits.Partitions; partition++)

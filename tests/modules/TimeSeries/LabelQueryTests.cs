@@ -40,6 +40,13 @@ public sealed class LabelQueryTests : IAsyncDisposable
     }
 
     [TestMethod]
+    public void Query_BesideACommandThatAsksForSlices_RunsInMemory()
+    {
+        _node.Given($"SADD large {string.Join(' ', Enumerable.Range(0, 20_000))}");
+        Assert.AreEqual("[1, 1, [a, b]]", InTransaction("COPY large copy", "DEL c", "TS.QUERYINDEX kind=heat"));
+    }
+
+    [TestMethod]
     public void Resp3_DescribesEachResult()
     {
         Assert.AreEqual("~1 $1 c ", Resp3("TS.QUERYINDEX kind=heat room="));
