@@ -228,6 +228,16 @@ public sealed class StagedTransactionTests
     }
 
     [TestMethod]
+    public async Task Restore_OfAHashWhoseFieldsHaveAllExpired_IsAccepted()
+    {
+        await using KeyspaceRunner node = Open(Small);
+        Fill(node, "HSET h f v; HPEXPIRE h 10 FIELDS 1 f", 1);
+        string dump = node.Run("DUMP h").Split("\r\n", 2)[1][..^2];
+        node.Advance(10);
+        Assert.EndsWith("+OK\r\n:0\r\n", node.Connection.RunTransaction([["SLICES", "none"], ["RESTORE", "k", "0", dump], ["EXISTS", "k"]]));
+    }
+
+    [TestMethod]
     public async Task TemporaryKey_NeverReachesTheJournal()
     {
         await using KeyspaceRunner node = Open(Small);

@@ -140,7 +140,8 @@ internal abstract class StagedKeyspace(SlicedCall live) : KeyspaceCall
         long deadline = !options.KeepDeadline ? options.Deadline : isSingle ? staged.Deadline : old.Record?.Deadline ?? Cell.NoDeadline;
         if (EndsAtOnce(deadline))
         {
-            Remove(key, kind, element);
+            // An expired element would have to count for the rest of its command, as it does in RESTORE.
+            _ = isSingle ? Delete(key) : throw new NotStageableException();
             return isNew;
         }
 
