@@ -237,6 +237,28 @@ public sealed class StagedTransactionTests
         Assert.EndsWith("+OK\r\n:0\r\n", node.Connection.RunTransaction([["SLICES", "none"], ["RESTORE", "k", "0", dump], ["EXISTS", "k"]]));
     }
 
+    /// <summary>A loop whose time would be quadratic in slices runs in memory.</summary>
+    [TestMethod]
+    [DataRow("RPUSH k #", "'LPOP', 'k'", 1)]
+    [DataRow("RPUSH k #", "'RPOPLPUSH', 'k', 'k'", 1)]
+    [DataRow("ZADD k # m#", "'ZPOPMAX', 'k'", 1)]
+    [DataRow("ZADD k # m#", "'ZREMRANGEBYSCORE', 'k', '-inf', i", 1)]
+    [DataRow("RPUSH k #", "'LINDEX', 'k', -redis.call('RPUSH', 'k', i) / (i + 4000)", 1)]
+    [DataRow("ZADD k # m#", "'ZRANK', 'k', redis.call('ZADD', 'k', i, 'n' .. i) and 'n' .. i", 0)]
+    public async Task Loop_OverOneKey_TakesLinearTime(string fill, string call, int isSliced)
+    {
+        await using KeyspaceRunner plain = Open(new RunnerSettings());
+        await using KeyspaceRunner node = Open(Small with { MemoryMax = 64 * 1024 * 1024, ResidentElementsMax = 100_000 });
+        Fill(plain, fill, 4000);
+        Fill(node, fill, 4000);
+        string[] loop = ["EVAL", $"local last for i = 1, 3900 do last = redis.call({call}) end return last", "0"];
+
+        string expected = plain.Connection.RunArguments(loop);
+
+        Assert.AreEqual($"*2\r\n:{isSliced}\r\n{expected}", node.Connection.RunTransaction([["SLICES", "none"], loop]));
+        AssertSameData(plain, node);
+    }
+
     [TestMethod]
     public async Task TemporaryKey_NeverReachesTheJournal()
     {

@@ -274,23 +274,8 @@ internal class SlicedCall(SliceServices services, SliceRunner slices, int[] spac
             // The increment must not add up if the file is applied again.
             Remove(destination, kind, element);
         }
-        else if (kind.Copy is { } copy)
-        {
-            copy(source, element, value.Payload, destination);
-        }
-        else
-        {
-            Put(destination, kind, element, value.Payload, new PutOptions(value.Deadline));
-        }
 
-        if (value.HasCounter)
-        {
-            Increment(destination, kind, element, value.CounterWorth);
-            if (value.Deadline != Cell.NoDeadline && !source.Type!.IsSingle)
-            {
-                SetElementDeadline(destination, kind, element, value.Deadline);
-            }
-        }
+        KeyCopying.CopyRecord(source, value, destination, kind, element, source.Type!.IsSingle);
     }
 
     private byte[] Writable(Key key)

@@ -15,6 +15,10 @@ internal sealed class StagedCursor(RecordKind kind, ElementCursor below, IEnumer
 
     // Negative if the current element is only a row, positive if it is only below.
     private int _order;
+    private bool _hasMoved;
+
+    /// <summary>Gets the first element, if removed ones precede it.</summary>
+    public Action<ReadOnlySpan<byte>>? OnSkipped { get; init; }
 
     public override ReadOnlySpan<byte> Element => _order > 0 ? below.Element : ElementSuffix.NameIn(kind, _rows.Current.Key.Span);
 
@@ -24,8 +28,10 @@ internal sealed class StagedCursor(RecordKind kind, ElementCursor below, IEnumer
 
     public override bool MoveNext()
     {
+        int steps = 0;
         do
         {
+            steps++;
             if (_order >= 0 && (_hasBelow = below.MoveNext()))
             {
                 ElementSuffix.Write(_suffixBelow, kind, below.Element);
@@ -40,6 +46,12 @@ internal sealed class StagedCursor(RecordKind kind, ElementCursor below, IEnumer
         }
         while (_order <= 0 && _record is null);
 
+        if (!_hasMoved && steps > 1 && (_hasRow || _hasBelow))
+        {
+            OnSkipped?.Invoke(Element);
+        }
+
+        _hasMoved = true;
         return _hasRow || _hasBelow;
     }
 }

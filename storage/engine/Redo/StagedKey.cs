@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
@@ -7,12 +8,16 @@ using Marekvs.Storage.Engine.Resident;
 namespace Marekvs.Storage.Engine.Redo;
 
 /// <summary>The writes of a command or transaction to one key, as a layer on what the key was before.</summary>
-/// <remarks>Its rows have the order of a real key's, and include the index entries. Ranks take time in proportion to the rows.</remarks>
+/// <remarks>Its rows have the order of a real key's, and include the index entries. Ranks away from its ends take time in proportion to the rows.</remarks>
 internal sealed class StagedKey : KeyLayer
 {
     private readonly StagingArea _area;
     private Dictionary<RecordKind, long>? _added;
+    private Dictionary<(RecordKind Kind, bool Reverse), StagedGap>? _gaps;
     private ScratchTree? _rows;
+
+    // Counts the writes of rows, which an open walk may miss.
+    private long _version;
 
     // A value that was written in parts.
     private Stream? _parts;
@@ -57,16 +62,40 @@ internal sealed class StagedKey : KeyLayer
         _ => [],
     };
 
-    public override ElementCursor Scan(RecordKind kind, ReadOnlySpan<byte> from, bool reverse) => Merge(
-        kind, IsReplaced ? NoElements.Cursor : Below.Scan(kind, from, reverse),
-        from.IsEmpty ? [(byte)(kind.Tag + (reverse ? 1 : 0))] : [.. _area.SuffixOf(kind, from)], reverse);
+    public override ElementCursor Scan(RecordKind kind, ReadOnlySpan<byte> from, bool reverse)
+    {
+        if (!HasRows)
+        {
+            return IsReplaced ? NoElements.Cursor : Below.Scan(kind, from, reverse);
+        }
+
+        StagedGap gap = CollectionsMarshal.GetValueRefOrAddDefault(_gaps ??= [], (kind, reverse), out _) ??= new StagedGap(reverse);
+        byte[] wanted = from.IsEmpty ? [(byte)(kind.Tag + (reverse ? 1 : 0))] : [.. _area.SuffixOf(kind, from)];
+        byte[] start = gap.Skip(wanted);
+
+        // An empty name would stand for the end of the key.
+        start = start != wanted && ElementSuffix.NameIn(kind, start).IsEmpty ? wanted : start;
+        ElementCursor below = IsReplaced ? NoElements.Cursor : Below.Scan(kind, start == wanted ? from : ElementSuffix.NameIn(kind, start), reverse);
+        long version = _version;
+        return new StagedCursor(kind, below, Walk(kind, start, reverse), reverse)
+        {
+            OnSkipped = first =>
+            {
+                if (version == _version)
+                {
+                    gap.Note(wanted, [.. _area.SuffixOf(kind, first)]);
+                }
+            },
+        };
+    }
 
     public override ElementCursor ScanFrom(RecordKind kind, ulong position) => position > uint.MaxValue ? NoElements.Cursor
-        : Merge(kind, IsReplaced ? NoElements.Cursor : Below.ScanFrom(kind, position), ElementSuffix.At(kind, (uint)position), reverse: false);
+        : new StagedCursor(kind, IsReplaced ? NoElements.Cursor : Below.ScanFrom(kind, position), Walk(kind, ElementSuffix.At(kind, (uint)position), reverse: false), reverse: false);
 
     public override ElementCursor ScanAt(RecordKind kind, long index)
     {
-        if (index < 0 || index >= CountOf(kind))
+        long after = CountOf(kind) - 1 - index;
+        if (index < 0 || after < 0)
         {
             return NoElements.Cursor;
         }
@@ -74,6 +103,16 @@ internal sealed class StagedKey : KeyLayer
         if (_rows is null)
         {
             return Below.ScanAt(kind, index);
+        }
+
+        if (kind.Order != ElementOrder.ByHash && after < Math.Min(index, _rows.Count))
+        {
+            ElementCursor back = Scan(kind, default, reverse: true);
+            while (back.MoveNext() && after-- > 0)
+            {
+            }
+
+            return Scan(kind, back.Element, reverse: false);
         }
 
         // The rows cannot have moved this element beyond the wanted one.
@@ -187,7 +226,7 @@ internal sealed class StagedKey : KeyLayer
 
     public void SetDeadline(long deadline) => Deadline = Type is null ? Cell.NoDeadline : deadline;
 
-    public void Delete() => (Type, Deadline, IsReplaced, _rows, _added, _parts, Patches) = (null, Cell.NoDeadline, true, null, null, null, null);
+    public void Delete() => (Type, Deadline, IsReplaced, _rows, _added, _gaps, _parts, Patches) = (null, Cell.NoDeadline, true, null, null, null, null, null);
 
     /// <summary>A key goes with its last independent element.</summary>
     public void DeleteIfEmpty()
@@ -270,10 +309,7 @@ internal sealed class StagedKey : KeyLayer
         _rows?.Find(_area.SuffixOf(kind, element)) is { } row ? StagedRow.Decode(row) : null;
 
     private IEnumerable<ScratchTree.Entry> Walk(RecordKind kind, byte[] from, bool reverse) => (_rows?.Walk(from, reverse) ?? [])
-        .SkipWhile(row => reverse && row.Key.Span[0] > kind.Tag).TakeWhile(row => row.Key.Span[0] == kind.Tag);
-
-    private ElementCursor Merge(RecordKind kind, ElementCursor below, byte[] from, bool reverse) =>
-        HasRows ? new StagedCursor(kind, below, Walk(kind, from, reverse), reverse) : below;
+        .SkipWhile(row => reverse && row.Key.Span[0] > kind.Tag).TakeWhile(row => row.Key.Span[0] == kind.Tag).Select(_area.CountVisit);
 
     private void WriteIndexEntry(RecordKind kind, ReadOnlySpan<byte> element, StagedRecord? record, bool exists)
     {
@@ -289,7 +325,16 @@ internal sealed class StagedKey : KeyLayer
     private void PutRow(RecordKind kind, ReadOnlySpan<byte> element, StagedRow old, StagedRecord? record)
     {
         StagedRow row = old with { Record = record };
-        (_rows ??= new ScratchTree(_area.Nodes)).Put(_area.SuffixOf(kind, element), _area.Encode(row));
+        ReadOnlySpan<byte> suffix = _area.SuffixOf(kind, element);
+        (_rows ??= new ScratchTree(_area.Nodes)).Put(suffix, _area.Encode(row));
+        _version++;
+        _area.CountWrite();
+        if (record is not null)
+        {
+            _gaps?.GetValueOrDefault((kind, false))?.Fill(suffix);
+            _gaps?.GetValueOrDefault((kind, true))?.Fill(suffix);
+        }
+
         (_added ??= [])[kind] = _added.GetValueOrDefault(kind) + row.Weight - old.Weight;
     }
 
