@@ -219,13 +219,23 @@ public static class CellCodec
     /// <param name="source">The bytes of one record.</param>
     /// <returns>The lattice element.</returns>
     /// <exception cref="RecordFormatException">The bytes are not a canonical record.</exception>
-    public static Cell Read(ReadOnlySpan<byte> source)
+    public static Cell Read(ReadOnlySpan<byte> source) => Decode(source, omits: null);
+
+    /// <summary>Decodes a record without copying some of its values. It is for the storage engine.</summary>
+    /// <param name="source">The bytes of one record.</param>
+    /// <param name="omits">Is asked for each live dot. If it returns true, the dot gets an empty payload and no patches.</param>
+    /// <exception cref="RecordFormatException">The record is damaged.</exception>
+    public static Cell ReadWithout(ReadOnlySpan<byte> source, Func<CellDot, EncodedPayload, bool> omits) => Decode(source, omits);
+
+    private static Cell Decode(ReadOnlySpan<byte> source, Func<CellDot, EncodedPayload, bool>? omits)
     {
         var cell = new Cell();
         if (TryReadSimple(source, out Dot dot, out long deadline, out ReadOnlySpan<byte> payload, out Stamp inserted))
         {
+            var live = new CellDot(dot.Origin, dot.Stamp, DotState.Live, default) { Inserted = inserted };
+            bool isOmitted = omits?.Invoke(live, new EncodedPayload(source.Length - payload.Length, payload.Length, isPatched: false)) == true;
             cell.DotList.Capacity = 1;
-            cell.DotList.Add(new CellDot(dot.Origin, dot.Stamp, DotState.Live, payload.ToArray()) { Inserted = inserted });
+            cell.DotList.Add(isOmitted ? live : live with { Payload = payload.ToArray() });
             if (deadline != Cell.NoDeadline)
             {
                 cell.DeadlineList.Add(new CellDeadline(dot.Origin, dot.Stamp, deadline));
@@ -235,8 +245,12 @@ public static class CellCodec
         }
 
         var reader = new RecordReader(source);
-        ReadMany(cell, ref reader);
-        RefuseSecondSpelling(cell);
+        ReadMany(cell, ref reader, omits);
+        if (omits is null)
+        {
+            RefuseSecondSpelling(cell);
+        }
+
         return cell;
     }
 
@@ -327,7 +341,7 @@ public static class CellCodec
         }
     }
 
-    private static CellDot ReadDot(Origin origin, ref RecordReader reader)
+    private static CellDot ReadDot(Origin origin, ref RecordReader reader, Func<CellDot, EncodedPayload, bool>? omits)
     {
         var stamp = new Stamp(reader.ReadUInt64());
         byte state = reader.ReadByte();
@@ -340,6 +354,16 @@ public static class CellCodec
         if (dot.State > DotState.Added || (hasPatches && !dot.HasPayload) || (hasInserted && !dot.IsLive))
         {
             throw new RecordFormatException("unknown dot state");
+        }
+
+        if (omits is not null && dot.IsLive)
+        {
+            RecordReader behind = reader;
+            if (omits(dot, EncodedPayload.Skip(ref behind, hasPatches)))
+            {
+                reader = behind;
+                return dot;
+            }
         }
 
         return !dot.HasPayload ? dot
@@ -355,7 +379,7 @@ public static class CellCodec
         return count;
     }
 
-    private static void ReadMany(Cell cell, ref RecordReader reader)
+    private static void ReadMany(Cell cell, ref RecordReader reader, Func<CellDot, EncodedPayload, bool>? omits)
     {
         byte flags = reader.ReadByte();
         if ((flags & ~(ManyFlag | CountersFlag | DeadlinesFlag)) != 0 || (flags & ManyFlag) == 0)
@@ -366,7 +390,7 @@ public static class CellCodec
         long previous = -1;
         for (int n = Reserve(cell.DotList, reader.ReadLength()); n > 0; n--)
         {
-            cell.DotList.Add(ReadDot(ReadOrigin(ref reader, ref previous), ref reader));
+            cell.DotList.Add(ReadDot(ReadOrigin(ref reader, ref previous), ref reader, omits));
         }
 
         if ((flags & CountersFlag) != 0)

@@ -6,8 +6,10 @@ using Marekvs.Abstractions.Storage;
 using Marekvs.Modules.Keys;
 using Marekvs.Modules.Strings;
 using Marekvs.Storage.Engine.Checkpoints;
+using Marekvs.Storage.Engine.Migration;
 using Marekvs.Storage.Engine.Resident;
 using Marekvs.Testing;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Marekvs.Storage.Engine.Tests;
 
@@ -132,21 +134,61 @@ public sealed class PagedValueTests : IAsyncDisposable
     }
 
     [TestMethod]
-    public async Task Value_InASingleRow_OpensAndIsPagedAtItsNextChange()
+    [DataRow("EXISTS k")]
+    [DataRow("EXPIRE k 100")]
+    [DataRow("SETRANGE k 16380 patched", "SETBIT k 9000000 0", "APPEND k end")]
+    public async Task Value_InASingleRow_IsPagedAtTheNextStart(params string[] commands)
     {
-        await UnloadAfterAsync("SET k short");
-        (byte[] key, byte[] row) = Rows(StorageKeys.Heads).Single();
-        var cell = new RecordWriter();
-        CellCodec.WriteSimple(cell, RecordState.Read(HeadRow.Read(row).Value).Dot, Cell.NoDeadline, Encoding.ASCII.GetBytes(Large));
-        var batch = new WriteBatch();
-        batch.Put(key, [0x81, 0x02, 0x01]);
-        batch.Put([StorageKeys.LargeValues, .. key[1..]], cell.Written);
-        Store.Commit(batch);
+        await UnloadAfterAsync([$"SET k {Large}", .. commands]);
+        (string value, string ttl, List<string> pages, StoredValue stored) = (_runner.Run("GET k"), _runner.Run("PTTL k"), PageContents(), Stored());
+        await _runner.Keyspace.DisposeAsync();
+        StoreInSingleRows();
 
-        Assert.AreEqual(Resp.Bulk(Large), _runner.Run("GET k"));
-        await UnloadAfterAsync("EXPIRE k 100");
-        Assert.AreEqual((0, Pages), (Rows(StorageKeys.LargeValues).Count, PageRows().Count));
-        Assert.AreEqual(Resp.Bulk(Large), _runner.Run("GET k"));
+        await _runner.ReopenAsync();
+
+        Assert.AreEqual(stored with { Id = 0 }, Stored() with { Id = 0 });
+        CollectionAssert.AreEqual(pages, PageContents());
+        Assert.AreEqual((0, 7), (Rows(StorageKeys.LargeValues).Count, Store.Get(StorageKeys.State)![0]));
+        Assert.AreEqual((value, ttl), (_runner.Run("GET k"), _runner.Run("PTTL k")));
+        await UnloadAfterAsync("DEL k");
+        Assert.IsEmpty(PageRows());
+
+        StoredValue Stored() => StoredValue.ReadAll(HeadRow.Read(Rows(StorageKeys.Heads).Single().Value).PagedValues, hash: 0).Single();
+        List<string> PageContents() => Rows(StorageKeys.ValuePages).ConvertAll(static row => Convert.ToHexString(row.Value));
+    }
+
+    [TestMethod]
+    public async Task Paging_KilledAfterEveryBatch_GivesTheSameRows()
+    {
+        await UnloadAfterAsync($"SET a {Large[..100_000]}", $"SET b {Large[..9000]}", $"SET c {Large[..200_000]}");
+        await _runner.Keyspace.DisposeAsync();
+        StoreInSingleRows();
+        List<SortedStore> crashes = [];
+        Store.AfterCommit = () => crashes.Add(Store.Clone());
+        string expected = Migrate(Store, batchBytes: 40_000);
+        Store.AfterCommit = null;
+
+        Assert.IsGreaterThan(7, crashes.Count);
+        foreach (SortedStore crash in crashes)
+        {
+            Assert.AreEqual(7, crash.Get(StorageKeys.State)![0], "older versions refuse it before any row changes");
+            Assert.AreEqual(expected, Migrate(crash, batchBytes: 150_000));
+        }
+
+        string Migrate(SortedStore store, int batchBytes)
+        {
+            _runner.Keyspace.Data.Objects.Load(store);
+            new StoreMigration(_runner.Keyspace.Data, store, static (_, _) => { }, _runner.Time, NullLogger.Instance) { BatchBytes = batchBytes }
+                .Run(CheckpointState.Read(store.Get(StorageKeys.State)));
+            using IStoreScan scan = store.Scan([], []);
+            var rows = new StringBuilder();
+            while (scan.MoveNext())
+            {
+                rows.AppendLine(Convert.ToHexString([.. scan.Key, .. scan.Value]));
+            }
+
+            return rows.ToString();
+        }
     }
 
     [TestMethod]
@@ -183,6 +225,26 @@ public sealed class PagedValueTests : IAsyncDisposable
     {
         Array.ForEach(commands, command => _runner.Run(command));
         await _runner.Keyspace.ReloadAsync();
+    }
+
+    /// <summary>Rewrites the closed store as versions before paging wrote it.</summary>
+    private void StoreInSingleRows()
+    {
+        var (batch, row) = (new WriteBatch(), new RecordWriter());
+        foreach ((byte[] key, byte[] value) in Rows(StorageKeys.Heads))
+        {
+            HeadRow head = HeadRow.Read(value);
+            StoredValue[] paged = StoredValue.ReadAll(head.PagedValues, StorageKeys.HashIn(key));
+            row.Clear();
+            StoredValue.Attach(head.Value, paged, (one, index) => Store.Get(StorageKeys.ValuePage(0, one.Home, one.Id, index))).Write(row);
+            batch.Put([StorageKeys.LargeValues, .. key[1..]], row.Written);
+            (head with { Value = default, PagedValues = default, HasLargeValue = true }).Write(row);
+            batch.Put(key, row.Written);
+        }
+
+        batch.DeleteRange([StorageKeys.ValuePages], [StorageKeys.ValuePages + 1]);
+        batch.Put(StorageKeys.State, [6, .. Store.Get(StorageKeys.State)![1..]]);
+        Store.Commit(batch);
     }
 
     private List<string> PageRows() => Rows(StorageKeys.ValuePages).ConvertAll(static row => Convert.ToHexString([.. row.Key, .. row.Value]));

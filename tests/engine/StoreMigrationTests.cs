@@ -1,6 +1,8 @@
 using System.IO.Compression;
 using System.Runtime.InteropServices;
+using System.Text;
 using Marekvs.Abstractions;
+using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Storage;
 using Marekvs.Modules.Hashes;
 using Marekvs.Modules.Lists;
@@ -71,7 +73,8 @@ public sealed class StoreMigrationTests : IAsyncDisposable
         Assert.IsTrue(crashes.Exists(crash => MigrationCursor.Find(crash) is { Suspended.Length: > 0 }), "a batch ends within a collection");
         foreach ((int batch, SortedStore crash) in crashes.Index())
         {
-            Assert.AreEqual(batch == 0 ? 5 : 6, crash.Get(StorageKeys.State)![0], "older versions refuse it before any row changes");
+            int version = batch == 0 ? 5 : Rows(crash, StorageKeys.ValuePages).Count == 0 ? 6 : 7;
+            Assert.IsInRange(version, batch == 0 ? 5 : 7, crash.Get(StorageKeys.State)![0], "older versions refuse it before any row changes");
             Assert.AreEqual(expected, Dump(Migrate(crash, 1 << random.Next(10, 18))), $"after batch {batch}");
         }
     }
@@ -89,6 +92,36 @@ public sealed class StoreMigrationTests : IAsyncDisposable
         Assert.IsLessThan(1.25 * sizes[0], sizes.Max());
         CollectionAssert.AreEqual(progress.Order().ToList(), progress);
         Assert.IsTrue(progress is [0, .., 1] && progress.Distinct().Count() > 3);
+    }
+
+    /// <summary>The key also has elements, so a batch can end between its value and its head row.</summary>
+    [TestMethod]
+    public void LargeString_IsPagedInBoundedBatches_AndSurvivesAKillAfterEach()
+    {
+        SortedStore store = Load(Format2);
+        byte[] payload = new byte[300_000];
+        new Random(1).NextBytes(payload);
+        var cell = new RecordWriter();
+        CellCodec.WriteSimple(cell, new Dot(new Stamp(7), new Origin(1)), Cell.NoDeadline, payload);
+        Put(store, [.. PrefixOf("large"u8), LegacyLayout.StringTag], cell.ToArray());
+        byte[] element = store.Get([.. PrefixOf("text"u8), LegacyLayout.StringTag])!;
+        for (int i = 0; i < 1500; i++)
+        {
+            Put(store, [.. PrefixOf("large"u8), LegacyLayout.StringTag + 1, .. Encoding.ASCII.GetBytes($"{i,60}")], element);
+        }
+
+        List<SortedStore> crashes = [store.Clone()];
+        store.AfterCommit = () => crashes.Add(store.Clone());
+        HeadRow head = HeadOf(Migrate(store, batchBytes: 50_000), "large"u8);
+
+        Assert.IsLessThan(110_000, crashes.Zip(crashes.Skip(1), static (before, after) => after.SizeBytes - before.SizeBytes).Max());
+        StoredValue[] paged = StoredValue.ReadAll(head.PagedValues, _runner.Keyspace.Data.HashOf("large"u8));
+        RecordState value = StoredValue.Attach(head.Value, paged, (one, index) => store.Get(StorageKeys.ValuePage(0, one.Home, one.Id, index)));
+        Assert.IsTrue(value.Load().Visible.SequenceEqual(payload));
+        Assert.AreEqual(7, store.Get(StorageKeys.State)![0]);
+        Assert.IsTrue(crashes.Exists(crash => MigrationCursor.Find(crash) is { Suspended.Length: > 0 } at && !HeadRow.Read(at.Suspended).PagedValues.IsEmpty));
+        string expected = Dump(store);
+        crashes.ForEach(crash => Assert.AreEqual(expected, Dump(Migrate(crash, batchBytes: 200_000))));
     }
 
     [TestMethod]

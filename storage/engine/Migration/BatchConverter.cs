@@ -7,18 +7,20 @@ namespace Marekvs.Storage.Engine.Migration;
 
 /// <summary>Fills a batch with the next converted rows. It depends only on the store and the cursor, so a batch after a crash is
 /// made like any other.</summary>
-internal sealed class BatchConverter(KeyspaceData data, IStore store, long hashSeed, WriteBatch batch, long batchBytes)
+internal sealed class BatchConverter(KeyspaceData data, IStore store, long hashSeed, WriteBatch batch, ValuePager pager, long batchBytes)
 {
     /// <summary>About what converting a row allocates besides copies of its value.</summary>
     private const int RowGarbageBytes = 512;
 
-    private readonly KeyConverter _key = new(data, batch);
+    private readonly KeyConverter _key = new(data, batch, pager);
     private readonly SortedDictionary<int, Slice> _slices = [];
     private readonly RecordWriter _row = new();
 
     public long RowsRead { get; private set; }
 
     public long DamagedRows => _key.DamagedRows;
+
+    private long Bytes => batch.ByteCount + pager.Bytes;
 
     /// <returns>The cursor behind the batch.</returns>
     /// <exception cref="StorageException">The store failed.</exception>
@@ -31,11 +33,11 @@ internal sealed class BatchConverter(KeyspaceData data, IStore store, long hashS
         (long keys, byte[] suspended, bool hasRow) = (cursor.Keys, cursor.Suspended, scan.MoveNext());
 
         // Batches that end with a partition do not overlap, so the store need not merge them.
-        while (hasRow && batch.ByteCount < batchBytes / 2)
+        while (hasRow && Bytes < batchBytes / 2)
         {
             ushort partition = LegacyLayout.PartitionIn(scan.Key);
             bool hasMarks = HasMarks(partition);
-            while (hasRow && batch.ByteCount < batchBytes && LegacyLayout.PartitionIn(scan.Key) == partition)
+            while (hasRow && Bytes < batchBytes && LegacyLayout.PartitionIn(scan.Key) == partition)
             {
                 hasRow = AddKey(scan, ref suspended);
                 if (suspended.Length == 0)
@@ -64,7 +66,7 @@ internal sealed class BatchConverter(KeyspaceData data, IStore store, long hashS
 
         while (LegacyLayout.NameIn(scan.Key, out ReadOnlySpan<byte> suffix).SequenceEqual(_key.Name))
         {
-            if (batch.ByteCount >= batchBytes && _key.CanSuspend)
+            if (Bytes >= batchBytes && _key.CanSuspend)
             {
                 suspended = _key.Suspend();
                 break;
@@ -87,7 +89,7 @@ internal sealed class BatchConverter(KeyspaceData data, IStore store, long hashS
         using IStoreScan scan = store.ScanOnce(from, [LegacyLayout.Tombstones + 1]);
         for (; scan.MoveNext(); RowsRead++)
         {
-            if (batch.ByteCount >= batchBytes)
+            if (Bytes >= batchBytes)
             {
                 return scan.Key.ToArray();
             }

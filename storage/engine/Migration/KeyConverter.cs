@@ -9,7 +9,7 @@ namespace Marekvs.Storage.Engine.Migration;
 /// Converts the legacy rows of one key at a time. Counts and digests are computed from the records. Elements are buffered while they
 /// may fit into the head row, and streamed to element rows from then on.
 /// </summary>
-internal sealed class KeyConverter(KeyspaceData data, WriteBatch batch)
+internal sealed class KeyConverter(KeyspaceData data, WriteBatch batch, ValuePager pager)
 {
     private const int BufferedBytesMax = 32 * 1024;
 
@@ -23,6 +23,7 @@ internal sealed class KeyConverter(KeyspaceData data, WriteBatch batch)
     private readonly Dictionary<byte[], RecordState> _bundled = new(SuffixComparer.Instance);
     private KeyEntry _entry = new([], 0, 0);
     private byte[] _value = [];
+    private byte[] _paged = [];
     private byte[] _register = [];
     private byte[] _bundle = [];
     private ulong _objectId;
@@ -45,7 +46,7 @@ internal sealed class KeyConverter(KeyspaceData data, WriteBatch batch)
     public void Begin(ushort partition, ReadOnlySpan<byte> name)
     {
         _entry = new KeyEntry(name.ToArray(), data.HashOf(partition, name), partition);
-        _value = _register = _bundle = [];
+        _value = _paged = _register = _bundle = [];
         (_objectId, _digest, _payloadBytes, _nextDeadline, _hasCounters, _isDamaged) = (0, 0, 0, Cell.NoDeadline, false, false);
         _buffered.Clear();
         _counts.Clear();
@@ -56,7 +57,8 @@ internal sealed class KeyConverter(KeyspaceData data, WriteBatch batch)
     public byte[] Suspend()
     {
         var row = new RecordWriter();
-        new HeadRow { ObjectId = _objectId, Summary = Summarize(counts: null), Value = _value, Register = _register, Bundle = _bundle }.Write(row);
+        new HeadRow { ObjectId = _objectId, Summary = Summarize(counts: null), Value = _value, PagedValues = _paged, Register = _register, Bundle = _bundle }
+            .Write(row);
         return row.ToArray();
     }
 
@@ -65,7 +67,7 @@ internal sealed class KeyConverter(KeyspaceData data, WriteBatch batch)
     {
         HeadRow head = HeadRow.Read(suspended);
         CollectionRow summary = CollectionRow.Read(head.Summary);
-        (_objectId, _value, _register) = (head.ObjectId, head.Value.ToArray(), head.Register.ToArray());
+        (_objectId, _value, _paged, _register) = (head.ObjectId, head.Value.ToArray(), head.PagedValues.ToArray(), head.Register.ToArray());
         (_digest, _payloadBytes, _nextDeadline, _hasCounters) = (summary.DigestSum, summary.PayloadBytes, summary.NextDeadline, summary.HasCounters);
         foreach ((byte tag, long count) in summary.Counts)
         {
@@ -87,7 +89,7 @@ internal sealed class KeyConverter(KeyspaceData data, WriteBatch batch)
         }
         else if (suffix[0] == _valueTag)
         {
-            _value = row.ToArray();
+            (_value, _paged) = pager.Page(_entry.Hash, Name, row) ?? (row.ToArray(), []);
         }
         else if (suffix[0] == StorageKeys.RegisterTag)
         {
@@ -111,7 +113,8 @@ internal sealed class KeyConverter(KeyspaceData data, WriteBatch batch)
             AddElement(new StoredElement(suffix, state), Encode(state));
         }
 
-        (RecordState value, RecordState register) = (Decode(_value), Decode(_register));
+        RecordState value = _paged.Length == 0 ? Decode(_value) : StoredValue.Attach(_value, StoredValue.ReadAll(_paged, _entry.Hash), static (_, _) => null);
+        RecordState register = Decode(_register);
         long deadline = value.IsVisible ? value.Deadline : register.Deadline;
         bool isOpaque = _isDamaged || (_value.Length > 0 && data.Types.Single is null) || _counts.Keys.Any(IsUnknown);
         LegacyKeyRow? legacy = mayBeHidden || isOpaque ? findKeyRow(Name) : null;
@@ -122,6 +125,7 @@ internal sealed class KeyConverter(KeyspaceData data, WriteBatch batch)
             TypeOrder = mayBeHidden || isOpaque ? legacy?.TypeOrder : type?.Order,
             Deadline = legacy?.Deadline ?? deadline,
             Value = _value,
+            PagedValues = _paged,
             Register = _register,
         };
         PlaceElements(ref head, legacy, mayBundle: !isOpaque);
