@@ -1,6 +1,7 @@
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Modules.Hashes;
+using Marekvs.Modules.Keys;
 using Marekvs.Modules.Lists;
 using Marekvs.Modules.Strings;
 using Marekvs.Modules.Zsets;
@@ -228,6 +229,26 @@ public sealed class WriteBackpressureTests : IDisposable
 
         _store.FailsCommits = false;
         Assert.IsLessThan(before + Megabyte, runner.Keyspace.Data.Shards[0].ResidentBytes);
+    }
+
+    [TestMethod]
+    [DataRow("DEL k2", long.MaxValue, true)]
+    [DataRow("DEL k2", Megabyte, false)]
+    [DataRow("SET k2 v", long.MaxValue, false)]
+    public async Task Write_WhileCheckpointsFail_WaitsUnlessItDeletesAndTheProcessHasRoom(string line, long ceiling, bool runsAtOnce)
+    {
+        await using var runner = new KeyspaceRunner(new RunnerSettings(Shards: 1, MemoryMax: Megabyte), _store, new StringsModule(), new KeysModule());
+        _store.FailsCommits = true;
+        for (int i = 0; i < 400; i++)
+        {
+            await runner.Connection.Start($"SET k{i} {new string('v', 4000)}");
+        }
+
+        runner.Keyspace.Data.Memory.Ceiling = ceiling;
+        var write = new SteppedCall(runner, line);
+        bool hasRun = write.TryRun();
+        _store.FailsCommits = false;
+        Assert.AreEqual(runsAtOnce, hasRun);
     }
 
     private static string Command(string start, string element, int first) =>

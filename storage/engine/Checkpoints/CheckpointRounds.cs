@@ -85,7 +85,6 @@ internal sealed class CheckpointRounds(
     private (long End, long Flushed, long Stored) _measured;
     private long? _outOfSpaceAt;
     private bool _wasTight;
-    private volatile bool _isFailing;
     private long _failures;
     private long _lastAt = time.GetUtcNow().ToUnixTimeMilliseconds();
     private long _endedAt = time.GetTimestamp();
@@ -223,7 +222,7 @@ internal sealed class CheckpointRounds(
         }
 
         // A checkpoint may need more than was estimated.
-        journal.Room.HoldBallast(_isFailing ? 0 : _reserve.Bytes);
+        journal.Room.HoldBallast(data.Checkpoints.AreFailing ? 0 : _reserve.Bytes);
     }
 
     /// <summary>Runs one, after the one that is under way.</summary>
@@ -238,12 +237,11 @@ internal sealed class CheckpointRounds(
             Task round = pace.RunsInline ? RunTimed(flush) : Task.Run(() => RunTimed(flush), CancellationToken.None);
             await round.ConfigureAwait(false);
             data.Checkpoints.Complete();
-            _isFailing = false;
         }
         catch (Exception e) when (e is StorageException or IOException)
         {
             Interlocked.Increment(ref _failures);
-            _isFailing = true;
+            data.Checkpoints.NoteFailure();
             if (e is StorageException failure)
             {
                 ReopenIfNeeded(failure);

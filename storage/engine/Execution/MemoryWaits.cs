@@ -80,7 +80,7 @@ internal sealed class MemoryWaits(KeyspaceData data, JournalLog journal)
     {
         if (!ticket.HasWaitedForMemory)
         {
-            return IsExceeded(shards) ? Park(ticket) : null;
+            return IsExceeded(shards) && (grows || !MaySkipCheckpoint()) ? Park(ticket) : null;
         }
 
         if (ticket.AwaitsCheckpoint && grows && BytesSinceResume > Limits.WorkingBytes(data.Memory.BytesMax) / 2 && IsExceeded(shards))
@@ -122,6 +122,9 @@ internal sealed class MemoryWaits(KeyspaceData data, JournalLog journal)
         Volatile.Write(ref _loadedSinceResume, 0);
         Monitor.PulseAll(_waiting);
     }
+
+    /// <summary>A checkpoint that fails frees nothing, and on a full disk it may need the deletes that would wait for it.</summary>
+    private bool MaySkipCheckpoint() => data.Checkpoints.AreFailing && data.Memory.IsBelowCeiling && data.Room.HasSome;
 
     private bool IsExceeded(ulong shards) => Any(shards, static (memory, shard) => memory.IsExceeded(shard));
 

@@ -5,6 +5,7 @@ internal sealed class CheckpointRequests
 {
     private int _isPending;
     private long _completed;
+    private volatile bool _areFailing;
 
     /// <summary>A checkpoint was asked for that should not wait for the next look at the clock.</summary>
     public event Action? Urgent;
@@ -14,6 +15,9 @@ internal sealed class CheckpointRequests
 
     /// <summary>Checkpoints that ended well.</summary>
     public long Completed => Volatile.Read(ref _completed);
+
+    /// <summary>Whether the last round failed.</summary>
+    public bool AreFailing => _areFailing;
 
     public void Ask() => Volatile.Write(ref _isPending, 1);
 
@@ -29,5 +33,11 @@ internal sealed class CheckpointRequests
     public bool Take() => Interlocked.Exchange(ref _isPending, 0) == 1;
 
     /// <summary>A round has ended well.</summary>
-    public void Complete() => Interlocked.Increment(ref _completed);
+    public void Complete()
+    {
+        Interlocked.Increment(ref _completed);
+        _areFailing = false;
+    }
+
+    public void NoteFailure() => _areFailing = true;
 }

@@ -43,6 +43,9 @@ internal sealed class MemoryBound(KeyspaceData data, long bytesMax)
     /// <summary>The memory that the next checkpoint batch is expected to take, beyond what the current one holds.</summary>
     public long CheckpointReserve { get; set; }
 
+    /// <summary>Whether the process has room for more keys, even if they exceed <see cref="BytesMax"/>.</summary>
+    public bool IsBelowCeiling => data.Shards.Sum(static shard => shard.ResidentBytes + shard.StoredFilter.Bytes) < Ceiling;
+
     /// <summary>The rows that fill a checkpoint batch.</summary>
     public long BatchRows =>
         Math.Max(BatchRowsMin, Math.Max(Math.Min(BytesMax, BatchBudgetBytes), BytesMax - Volatile.Read(ref _publishedBytes)) / BudgetPerBatchRow);
