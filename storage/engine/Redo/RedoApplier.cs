@@ -5,7 +5,7 @@ using Marekvs.Storage.Engine.Execution;
 
 namespace Marekvs.Storage.Engine.Redo;
 
-/// <summary>Applies a committed redo file, one frame per journal entry.</summary>
+/// <summary>Applies a committed redo file, at most one frame per journal entry.</summary>
 /// <remarks>Reservations do not hold up peers. If one has changed a key since its delete was recorded, the delete is replaced by
 /// a sweep that removes only the observed records. So is a delete that would have to name every counter in one entry.</remarks>
 internal sealed class RedoApplier(RedoFile file, SliceRunner slices, ResetBackpressure resets, int sliceBytes)
@@ -15,6 +15,10 @@ internal sealed class RedoApplier(RedoFile file, SliceRunner slices, ResetBackpr
     private bool _needsSweep;
     private bool _awaitsOwners;
     private bool _repeats;
+
+    // The first operation of the frame that is not applied yet, before and after the current slice.
+    private int _offset;
+    private int _nextOffset;
 
     // The write that later parts of a long value belong to.
     private Dot _lastPut;
@@ -36,6 +40,7 @@ internal sealed class RedoApplier(RedoFile file, SliceRunner slices, ResetBackpr
             return SliceOutcome.Stalled;
         }
 
+        _offset = _repeats ? _nextOffset : 0;
         _sweep = _needsSweep ? (frame.Key, frame.End) : _sweep?.End == frame.End ? null : _sweep;
         _position = _needsSweep ? file.FirstFrame : _repeats ? _position : frame.End;
         return SliceOutcome.Applied;
@@ -55,11 +60,12 @@ internal sealed class RedoApplier(RedoFile file, SliceRunner slices, ResetBackpr
         }
         else if (frame.Kind == RedoFrameKind.Range)
         {
-            _repeats = !RedoRange.Apply(frame.Content.Span, call, key, sliceBytes);
+            (_repeats, _nextOffset) = (!RedoRange.Apply(frame.Content.Span, call, key, sliceBytes), 0);
         }
         else if (frame.Kind != RedoFrameKind.Delete)
         {
-            RedoOperations.Apply(frame.Content.Span, call, key, ref _lastPut);
+            _nextOffset = RedoOperations.Apply(frame.Content.Span, _offset, call, key, ref _lastPut);
+            _repeats = _nextOffset < frame.Content.Length;
         }
         else if (frame.Content.IsEmpty || !key.Exists ||
             (call.DigestOf(key) == BinaryPrimitives.ReadUInt64LittleEndian(frame.Content.Span) && !call.IsCostlyToDiscard(key)))

@@ -76,12 +76,16 @@ internal sealed class RedoOperations
     public static RecordKind KindOf(EngineCall call, byte tag) =>
         call.KindOf(tag) ?? throw new RecordFormatException($"no loaded module knows record kind {tag}");
 
-    public static void Apply(ReadOnlySpan<byte> operations, EngineCall call, Key key, ref Dot lastPut)
+    /// <summary>Applies operations from an offset on. It stops early at an element on disk once the call has loaded its allowance,
+    /// because the writer of a frame does not see the values that concurrent writes have hidden.</summary>
+    /// <returns>The offset of the first operation that is left.</returns>
+    public static int Apply(ReadOnlySpan<byte> operations, int from, EngineCall call, Key key, ref Dot lastPut)
     {
         var scratch = new RecordWriter();
-        long lifetime = Cell.NoDeadline;
+        (long lifetime, bool hasBegun) = (Cell.NoDeadline, false);
         for (var reader = new RecordReader(operations); reader.Remaining > 0;)
         {
+            int offset = reader.Position;
             var code = (Code)reader.ReadByte();
             byte tag = reader.ReadByte();
             ReadOnlySpan<byte> element = reader.ReadBytes(reader.ReadLength());
@@ -90,9 +94,15 @@ internal sealed class RedoOperations
                 lifetime = reader.ReadInt64();
                 if (!key.Exists && call.EndsAtOnce(lifetime))
                 {
-                    return;
+                    break;
                 }
 
+                continue;
+            }
+
+            if (offset < from)
+            {
+                reader.ReadBytes(from - reader.Position);
                 continue;
             }
 
@@ -103,6 +113,12 @@ internal sealed class RedoOperations
             }
 
             RecordKind kind = KindOf(call, tag);
+            if (hasBegun && call.Ticket!.Supplies is { IsExhausted: true } or { ReadsDirectly: true } && IsOnDisk(key, kind, element, scratch))
+            {
+                return offset;
+            }
+
+            hasBegun = true;
             bool losesDeadline = lifetime != Cell.NoDeadline && !key.Exists;
             switch (code)
             {
@@ -163,6 +179,8 @@ internal sealed class RedoOperations
                 ApplyToKey(Code.SetDeadline, lifetime, call, key);
             }
         }
+
+        return operations.Length;
     }
 
     public void Clear()
@@ -240,6 +258,12 @@ internal sealed class RedoOperations
     }
 
     public void PersistIfSame(long deadline) => Begin(Code.PersistIfSame, kind: null, element: default).WriteInt64(deadline);
+
+    private static bool IsOnDisk(Key key, RecordKind kind, ReadOnlySpan<byte> element, RecordWriter suffix)
+    {
+        ElementSuffix.Write(suffix, kind.Indexed ?? kind, element[(kind.Indexed?.Index!.NameOffset ?? 0)..]);
+        return EngineCall.Find(key)?.Elements is { } elements && !elements.Knows(suffix.Written) && !elements.IsInResidentRange(suffix.Written);
+    }
 
     private static void ApplyPut(ref RecordReader reader, EngineCall call, scoped Key key, RecordKind kind, scoped ReadOnlySpan<byte> element)
     {

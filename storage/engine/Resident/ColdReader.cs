@@ -506,7 +506,8 @@ internal sealed class ColdReader : IDisposable, IAsyncDisposable
         {
             to = Math.Min(request.Elements.Length, (2 * from) + 4);
             ColdElement[] batch = request.Elements[from..to];
-            request.Supplies.Bytes += LoadElements(Array.FindAll(batch, element => TryPin(element, request.Supplies)), mayEvict) +
+            ColdElement[] pinned = Array.FindAll(batch, element => TryPin(element, request.Supplies));
+            request.Supplies.Bytes += LoadElements(pinned, mayEvict, bytesMax: request.Supplies.Allowance - request.Supplies.Bytes) +
                 batch.Sum(static element => CallSupplies.ItemBytes + (long)element.Suffix.Length);
             Array.ForEach(batch, element => NoteRead(element.Entry, element.Elements, rows: 1));
         }
@@ -560,12 +561,12 @@ internal sealed class ColdReader : IDisposable, IAsyncDisposable
     /// not in memory has not changed since it was pinned, because it is kept once it is, and only the collection as a
     /// whole can have gone.
     /// </summary>
-    /// <returns>The bytes read.</returns>
-    public long LoadElements(ColdElement[] missed, bool mayEvict)
+    /// <returns>The bytes read. Once they reach <paramref name="bytesMax"/>, the remaining elements are left out.</returns>
+    public long LoadElements(ColdElement[] missed, bool mayEvict, long bytesMax = long.MaxValue)
     {
         long bytes = 0;
         var meter = new HeapMeter(_data.Room);
-        for (int next = 0; next < missed.Length;)
+        for (int next = 0; next < missed.Length && bytes < bytesMax;)
         {
             int first = next;
             KeyEntry entry = missed[first].Entry;
@@ -574,19 +575,19 @@ internal sealed class ColdReader : IDisposable, IAsyncDisposable
                 next++;
             }
 
-            var states = new RecordState[next - first];
-            for (int i = 0; i < states.Length; i++)
+            var states = new List<RecordState>(next - first);
+            for (int i = first; i < next && bytes < bytesMax; i++)
             {
-                states[i] = _elements.Read(missed[first + i]);
-                long length = states[i].Length + states[i].SiblingBytes;
-                meter.Add(missed[first + i].Suffix.Length + length);
+                states.Add(_elements.Read(missed[i]));
+                long length = states[^1].Length + states[^1].SiblingBytes;
+                meter.Add(missed[i].Suffix.Length + length);
                 bytes += length;
             }
 
             Shard shard = _data.ShardOf(entry.Partition);
             lock (shard.Lock)
             {
-                for (int i = 0; i < states.Length; i++)
+                for (int i = 0; i < states.Count; i++)
                 {
                     ColdElement element = missed[first + i];
                     Collection elements = element.Elements;

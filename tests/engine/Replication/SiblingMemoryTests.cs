@@ -52,12 +52,41 @@ public sealed class SiblingMemoryTests
         Assert.IsLessThan(2 * Budget, peak);
     }
 
-    private static async Task<Sites> OpenWithHiddenFieldsAsync()
+    /// <summary>Neither the collection's average nor the elements that were loaded first tell of the large ones.</summary>
+    [TestMethod]
+    [DataRow("HSET", " 2", 0)]
+    [DataRow("HDEL", "", 520 + Fields)]
+    public async Task Write_ToThemAmongSmallElements_StaysNearTheBudget(string command, string value, int reply)
+    {
+        await using Sites sites = await OpenWithHiddenFieldsAsync(smallFields: 40_000, Large + Large + Large);
+        long peak = 0;
+        ((SortedStore)sites.A.Store).BeforeGet = () => peak = Math.Max(peak, sites.A.ResidentBytes);
+        IEnumerable<int> fields = Enumerable.Range(Fields, 520).Concat(Enumerable.Range(0, Fields));
+        var write = new SteppedCall(sites.A, $"{command} k {string.Join(' ', fields.Select(field => field + value))}");
+
+        while (!write.TryRun())
+        {
+            await write.WhenReady();
+            peak = Math.Max(peak, sites.A.ResidentBytes);
+        }
+
+        Assert.AreEqual($":{reply}\r\n", write.Reply);
+        Assert.IsLessThan(2 * Budget, peak);
+        Assert.IsTrue(fields.All(field => sites.A.Run($"HGET k {field}") == (reply == 0 ? "$1\r\n2\r\n" : "$-1\r\n")));
+    }
+
+    private static async Task<Sites> OpenWithHiddenFieldsAsync(int smallFields = 0, string? hidden = null)
     {
         var sites = new Sites(2, new RunnerSettings(MemoryMax: Budget));
+        foreach (int[] fields in Enumerable.Range(Fields, smallFields).Chunk(500))
+        {
+            sites.A.Run($"HSET k {string.Join(" 1 ", fields)} 1");
+        }
+
+        sites.B.Advance(1000);
         for (int field = 0; field < Fields; field++)
         {
-            sites.A.Run($"HSET k {field} {Large}");
+            sites.A.Run($"HSET k {field} {hidden ?? Large}");
             sites.B.Advance(1);
             sites.B.Run($"HSET k {field} 1");
         }
