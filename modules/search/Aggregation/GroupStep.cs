@@ -10,7 +10,7 @@ internal sealed class GroupStep(string[] properties, List<(string Name, Func<Red
 
     private readonly HashSet<string> _used = [];
 
-    /// <summary>Notes that a later step uses a property. Other long lists stay in <see cref="SpilledLists"/> until they are returned.</summary>
+    /// <summary>Notes that a later step needs a property whole. Other long lists stay in <see cref="SpilledLists"/> until they are returned.</summary>
     public void NoteUse(string property) => _used.UnionWith(reducers.Select(static reducer => reducer.Name).Where(name => name == property));
 
     public override async IAsyncEnumerable<Row> RunAsync(IAsyncEnumerable<Row> rows, QueryBudget budget)
@@ -21,7 +21,7 @@ internal sealed class GroupStep(string[] properties, List<(string Name, Func<Red
         long overflowed = 0;
         await foreach (Row row in rows)
         {
-            foreach (Value key in KeysOf(row))
+            foreach (Value key in KeysOf(row, budget.Lists))
             {
                 budget.Step();
                 if (groups.TryGetValue(key, out Reducer[]? group) || (overflowed == 0 && memory.HasRoom))
@@ -87,18 +87,16 @@ internal sealed class GroupStep(string[] properties, List<(string Name, Func<Red
         return row;
     }
 
-    /// <summary>Counts through the combinations like an odometer.</summary>
-    private IEnumerable<Value> KeysOf(Row row)
+    /// <summary>All combinations of the items of the properties. The last one varies fastest.</summary>
+    private IEnumerable<Value> KeysOf(Row row, SpilledLists lists)
     {
-        Value[][] choices = Array.ConvertAll(properties, property => row[property].List switch { null => [row[property]], [] => [Value.Null], var items => items });
-        int[] chosen = new int[choices.Length];
-        for (int turned = 0; turned >= 0;)
+        IEnumerable<Value[]> keys = [[]];
+        foreach (string property in properties)
         {
-            yield return Value.Of(choices.Select((items, i) => items[chosen[i]]));
-            for (turned = choices.Length - 1; turned >= 0 && ++chosen[turned] == choices[turned].Length; turned--)
-            {
-                chosen[turned] = 0;
-            }
+            IEnumerable<Value> items = lists.ItemsOf(row[property]).DefaultIfEmpty();
+            keys = keys.SelectMany(_ => items, static (Value[] first, Value item) => (Value[])[.. first, item]);
         }
+
+        return keys.Select(static key => Value.Of(key));
     }
 }

@@ -19,6 +19,9 @@ internal sealed class ReducerMemory(QueryBudget budget) : IDisposable
     /// <summary>Whether there is room for another group.</summary>
     public bool HasRoom => _heldBytes < budget.StageBytes;
 
+    /// <summary>Whether the groups that were begun may grow by so much.</summary>
+    public bool MayGrow(long bytes) => bytes <= 0 || _heldBytes + bytes <= 2 * budget.StageBytes;
+
     /// <inheritdoc cref="QueryBudget.Hold"/>
     public void Hold(long bytes)
     {
@@ -67,6 +70,9 @@ internal sealed class ReducerMemory(QueryBudget budget) : IDisposable
 
     /// <inheritdoc cref="SpilledLists.Collect"/>
     public Value Collect(IEnumerable<Value> items) => budget.Lists.Collect(items);
+
+    /// <inheritdoc cref="SpilledLists.ItemsOf"/>
+    public IEnumerable<Value> ItemsOf(Value value) => budget.Lists.ItemsOf(value);
 
     public void Dispose()
     {

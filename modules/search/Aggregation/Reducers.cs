@@ -61,7 +61,13 @@ internal static class Reducers
     {
         int list = memory.CreateList();
         return new Reducer(
-            row => Array.ForEach(row[property].List ?? [row[property]], value => memory.AddUnlessRecent(list, value)),
+            row =>
+            {
+                foreach (Value value in memory.ItemsOf(row[property]))
+                {
+                    memory.AddUnlessRecent(list, value);
+                }
+            },
             () => memory.Collect(memory.ReadDistinct(list).Where(static value => !value.IsNull)));
     }
 
@@ -90,20 +96,34 @@ internal static class Reducers
             () => count == 0 ? double.NaN : memory.Read(list).ElementAt(Math.Max(0, (int)Math.Ceiling(quantile * count) - 1)));
     };
 
+    /// <summary>A better row that does not fit into memory goes to a list, in the order of arrival, and is compared at the end.</summary>
     private static Func<ReducerMemory, Reducer> First(string property, string? by, bool isDescending) => memory =>
     {
+        (int list, long spilled) = (memory.CreateList(), 0);
         (Value Value, Value Key)? best = null;
+        bool isBetter(Value key, (Value Value, Value Key)? other) => other is not { } known || Value.CompareForSort(key, known.Key, isDescending) < 0;
         return new Reducer(
             row =>
             {
                 Value key = by is null ? Value.Null : row[by];
-                if (best is not { } known || Value.CompareForSort(key, known.Key, isDescending) < 0)
+                if (!isBetter(key, best))
                 {
-                    memory.Hold(row[property].Bytes + key.Bytes - (best?.Value.Bytes + best?.Key.Bytes ?? 0));
+                    return;
+                }
+
+                long growth = row[property].Bytes + key.Bytes - (best?.Value.Bytes + best?.Key.Bytes ?? 0);
+                if (best is null || (spilled == 0 && memory.MayGrow(growth)))
+                {
+                    memory.Hold(growth);
                     best = (row[property], key);
                 }
+                else
+                {
+                    memory.Add(list, Value.Of([spilled++, row[property], key]));
+                }
             },
-            () => best?.Value ?? Value.Null);
+            () => (spilled == 0 ? [] : memory.Read(list)).Select(static taken => (Value: taken.List![1], Key: taken.List[2]))
+                .Aggregate(best, (known, next) => isBetter(next.Key, known) ? next : known)?.Value ?? Value.Null);
     };
 
     /// <summary>Reservoir sampling. Each value that takes a place is kept under that place, the newest first.</summary>

@@ -93,12 +93,17 @@ internal sealed class PipelineParser(IndexDefinition index, QueryOptions options
 
     private static string PropertyIn(string argument) => argument.StartsWith('@') ? argument[1..] : argument;
 
-    /// <summary>A field of the schema that was not loaded comes from the index.</summary>
     private string Use(string argument)
+    {
+        _group?.NoteUse(PropertyIn(argument));
+        return UseItems(argument);
+    }
+
+    /// <summary>For a step that reads a list item by item. A field of the schema that was not loaded comes from the index.</summary>
+    private string UseItems(string argument)
     {
         string property = PropertyIn(argument);
         _used.Add(property);
-        _group?.NoteUse(property);
         if (_available.Add(property))
         {
             if (!_isGrouped && index.Find(property) is { Vector: null } field)
@@ -167,8 +172,9 @@ internal sealed class PipelineParser(IndexDefinition index, QueryOptions options
         (_arrange, _limitAt, _isGrouped) = (null, null, true);
         _steps.Add(() =>
         {
-            string[] keys = Array.ConvertAll(properties, Use);
-            var step = new GroupStep(keys, reducers.ConvertAll(one => (one.Name, Reducers.Parse(one.Function, new Arguments(one.Arguments), Use, random))));
+            string[] keys = Array.ConvertAll(properties, UseItems);
+            var step = new GroupStep(keys, reducers.ConvertAll(one =>
+                (one.Name, Reducers.Parse(one.Function, new Arguments(one.Arguments), one.Function.Is("TOLIST") ? UseItems : Use, random))));
             (_available, _isGrouped, _group) = ([.. keys, .. reducers.Select(static one => one.Name)], true, step);
             return step;
         });

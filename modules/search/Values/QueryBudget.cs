@@ -35,6 +35,9 @@ internal sealed class QueryBudget(TimeProvider time, IScratchSpace scratch, Time
     /// <summary>What a sort or a table of groups holds before it uses a scratch file.</summary>
     public long StageBytes { get; } = scratch.WorkingBytes / 2;
 
+    /// <summary>The most memory that it has held.</summary>
+    public long PeakBytes { get; private set; }
+
     public SpilledLists Lists => field ??= new SpilledLists(this);
 
     /// <summary>A cursor can be closed while it is being read.</summary>
@@ -98,6 +101,7 @@ internal sealed class QueryBudget(TimeProvider time, IScratchSpace scratch, Time
     public void Hold(long bytes)
     {
         _bytes += bytes;
+        PeakBytes = Math.Max(PeakBytes, _bytes);
         if (_bytes > _grantedBytes)
         {
             // A list that grows is copied into one of twice the size.

@@ -3,7 +3,7 @@ using Marekvs.Abstractions.Crdt;
 
 namespace Marekvs.Modules.Search.Values;
 
-/// <summary>The long lists of a query's groups, in a scratch file. A row has only their positions until it is returned or a step uses them.
+/// <summary>The long lists of a query's groups, in a scratch file. A row has only their positions until it is returned or a step needs them whole.
 /// <code>
 /// list:  for each item { length i32 | value } | 0 i32
 /// </code>
@@ -55,34 +55,55 @@ internal sealed class SpilledLists(QueryBudget budget)
     /// <returns>The same value, unless it is a spilled list.</returns>
     public Value Load(Value value)
     {
-        if (value.SpilledAt is not { } position)
+        if (value.SpilledAt is null)
         {
             return value;
         }
 
         (List<Value> items, long bytes) = ([], 0);
+        foreach (Value item in ItemsOf(value))
+        {
+            items.Add(item);
+            budget.Hold(item.Bytes);
+            bytes += item.Bytes;
+        }
+
+        // Whoever keeps the row counts it.
+        budget.Hold(-bytes);
+        return Value.Of(items);
+    }
+
+    /// <summary>The items of a list, without loading it. Any other value is its own only item.</summary>
+    public IEnumerable<Value> ItemsOf(Value value) => value.SpilledAt is { } position ? ReadFrom(position) : value.List ?? [value];
+
+    private IEnumerable<Value> ReadFrom(long position)
+    {
+        while (Read(ref position) is { } item)
+        {
+            budget.Step();
+            yield return item;
+        }
+    }
+
+    /// <returns>Null at the end of the list.</returns>
+    private Value? Read(ref long position)
+    {
         Span<byte> length = stackalloc byte[sizeof(int)];
         try
         {
             _file!.Position = position;
-            for (_file.ReadExactly(length); length.ContainsAnyExcept((byte)0); _file.ReadExactly(length))
-            {
-                _item.Clear();
-                _file.ReadExactly(_item.Reserve(BinaryPrimitives.ReadInt32LittleEndian(length)));
-                var reader = new RecordReader(_item.Written);
-                items.Add(Value.Read(ref reader));
-                budget.Hold(items[^1].Bytes);
-                bytes += items[^1].Bytes;
-            }
+            _file.ReadExactly(length);
+            _item.Clear();
+            _file.ReadExactly(_item.Reserve(BinaryPrimitives.ReadInt32LittleEndian(length)));
         }
         catch (Exception e) when (QueryBudget.IsOfFile(e))
         {
             throw QueryBudget.FileFailure(e);
         }
 
-        // Whoever keeps the row counts it.
-        budget.Hold(-bytes);
-        return Value.Of(items);
+        position += length.Length + _item.Length;
+        var reader = new RecordReader(_item.Written);
+        return _item.Length == 0 ? default(Value?) : Value.Read(ref reader);
     }
 
     private void Append(List<Value> items, bool isLast)
