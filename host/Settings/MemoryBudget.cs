@@ -30,7 +30,15 @@ internal sealed record MemoryBudget(long MachineBytes, long LimitBytes, long Giv
     /// <summary>What the store has made of <see cref="StoreOffer"/>, once it is open.</summary>
     public StoreMemory? StoreTaken { get; init; }
 
-    public StoreMemory Store => StoreTaken ?? StoreOffer;
+    /// <summary>What the store gets. Settings that would leave too little for the heap are ignored.</summary>
+    public StoreMemory Store => !IsStoreTooLarge ? StoreWanted
+        : new(Math.Min(StoreWanted.CacheBytes, StoreOffer.CacheBytes), Math.Min(StoreWanted.WriteBufferBytes, StoreOffer.WriteBufferBytes))
+        {
+            ThreadBytes = StoreWanted.ThreadBytes,
+        };
+
+    /// <summary>The offer again, with the limits that follow from <see cref="StoreTaken"/>.</summary>
+    public StoreMemory StoreGrant => StoreOffer with { ThreadBytesMax = ThreadBytes, IsLimit = IsStoreTooLarge };
 
     public StoreMemory StoreOffer => PlannedBytes == 0
         ? new(UnbudgetedCacheBytes, WriteBufferBytesMax)
@@ -70,13 +78,13 @@ internal sealed record MemoryBudget(long MachineBytes, long LimitBytes, long Giv
         LimitBytes == 0 ? null
         : LimitBytes < LimitBytesMin
             ? $"memory.limit is {LimitBytes / Megabyte}mb, but a node needs at least {LimitBytesMin / Megabyte}mb"
-        : Math.Max(HeapBytesMin, KeyBytes) > LeftForHeap
+        : Math.Max(HeapBytesMin, KeyBytes) > PlannedBytes - RuntimeBytes - StoreWanted.Bytes
             ? $"memory.limit is {LimitBytes / Megabyte}mb, too little for the runtime ({RuntimeBytes / Megabyte}mb), the store's cache and " +
-                $"write buffers ({Store.Bytes / Megabyte}mb) and the data in memory ({Math.Max(HeapBytesMin, KeyBytes) / Megabyte}mb); " +
+                $"write buffers ({StoreWanted.Bytes / Megabyte}mb) and the data in memory ({Math.Max(HeapBytesMin, KeyBytes) / Megabyte}mb); " +
                 "raise it, or lower memory.max or the store's settings"
         : null;
 
-    /// <summary>Why the node may exceed its limit although it starts, or null.</summary>
+    /// <summary>Why the store runs fewer threads than its settings say, or null.</summary>
     public string? Shortfall => ThreadBytes == Store.ThreadBytes ? null
         : $"memory.limit leaves {ThreadBytes / Megabyte}mb for the store's additional threads, which need {Store.ThreadBytes / Megabyte}mb; " +
             "raise it, or lower storage.settings.compactionThreads";
@@ -84,6 +92,10 @@ internal sealed record MemoryBudget(long MachineBytes, long LimitBytes, long Giv
     private long PlannedBytes => LimitBytes > 0 ? Math.Max(LimitBytes, LimitBytesMin)
         : GivenKeyBytes > 0 ? Math.Min(GivenKeyBytes, MachineBytes) + OverheadBytes
         : 0;
+
+    private StoreMemory StoreWanted => StoreTaken ?? StoreOffer;
+
+    private bool IsStoreTooLarge => LimitBytes > 0 && PlannedBytes - RuntimeBytes - StoreWanted.Bytes < HeapBytesMin;
 
     private long LeftForHeap => PlannedBytes - RuntimeBytes - Store.Bytes;
 

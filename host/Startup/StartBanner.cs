@@ -45,7 +45,7 @@ internal static class StartBanner
         }
         else if (blueprint.Memory.Budget.Shortfall is { } shortfall)
         {
-            logger.LogWarning("The node may exceed its memory budget: {Shortfall}", shortfall);
+            logger.LogWarning("The store runs fewer threads than configured: {Shortfall}", shortfall);
         }
         else if (settings.MemoryMax > MachineMemory.Bytes / 4 * 3)
         {

@@ -97,14 +97,16 @@ internal sealed class NodeMemory(NodeSettings settings, TimeProvider time)
     {
         lock (_lock)
         {
-            StoreMemory offer = Budget.StoreOffer;
-            _store?.Resize(Governor.IsShort ? new StoreMemory(offer.CacheBytes / ShortCacheDivisor, offer.WriteBufferBytes) : offer);
+            StoreMemory grant = Budget.StoreGrant;
+            _store?.Resize(!Governor.IsShort ? grant
+                : new StoreMemory(grant.CacheBytes / ShortCacheDivisor, grant.WriteBufferBytes) { ThreadBytesMax = grant.ThreadBytesMax, IsLimit = grant.IsLimit });
         }
     });
 
     private void Apply(MemoryBudget budget)
     {
         Budget = budget with { StoreTaken = _store?.Resize(budget.StoreOffer) };
+        _store?.Resize(Budget.StoreGrant);
         _heapShareBytes = Budget.HeapShareBytes;
         Governor.SetTarget(Budget.TargetBytes, Budget.YoungBytes, Budget.KeyBytesMin, Budget.HeapKeyBytesMax);
     }

@@ -9,8 +9,13 @@ internal sealed class RangeCompactor(Database db, CompactionControl control, int
     private const string ThreadsOption = "max_background_compactions";
 
     private readonly Lock _dropping = new();
+    private readonly Lock _threadsLock = new();
     private bool _isInterrupted;
     private int _unlinkingPauses;
+    private (int Automatic, int Manual) _threads = (compactionThreads, 0);
+
+    /// <summary>Changes the number of threads for automatic compactions.</summary>
+    public void SetThreads(int count) => ChangeThreads(threads => threads with { Automatic = count });
 
     /// <summary>Compacts a range, after unlinking the files that were dropped. For one background thread.</summary>
     /// <returns>False if it failed, which is usually for lack of disk space.</returns>
@@ -19,7 +24,7 @@ internal sealed class RangeCompactor(Database db, CompactionControl control, int
         long errors = db.BackgroundErrors;
 
         // A manual compaction takes precedence for as long as it runs. Without another thread, level 0 fills up and writes stall.
-        db.SetDatabaseOption(ThreadsOption, compactionThreads + 1);
+        ChangeThreads(static threads => threads with { Manual = 1 });
         FinishDrops();
         do
         {
@@ -27,7 +32,7 @@ internal sealed class RangeCompactor(Database db, CompactionControl control, int
             db.Compact(from, to);
         }
         while (FinishDrops());
-        db.SetDatabaseOption(ThreadsOption, compactionThreads);
+        ChangeThreads(static threads => threads with { Manual = 0 });
 
         // The C API reports no status. After a failed flush it does nothing, until a flush succeeds.
         if (db.BackgroundErrors != errors || (errors > db.Compactions.Failures && !TryFlush()))
@@ -70,6 +75,19 @@ internal sealed class RangeCompactor(Database db, CompactionControl control, int
     /// <summary>RocksDB includes the end of the range. This is below the key, and above practically all others that are.</summary>
     private static byte[] Before(byte[] key) =>
         key[^1] == 0 ? key[..^1] : [.. key[..^1], (byte)(key[^1] - 1), .. Enumerable.Repeat(byte.MaxValue, 16)];
+
+    private void ChangeThreads(Func<(int Automatic, int Manual), (int, int)> change)
+    {
+        lock (_threadsLock)
+        {
+            // Setting an option writes a file.
+            if (change(_threads) is var threads && threads != _threads)
+            {
+                _threads = threads;
+                db.SetDatabaseOption(ThreadsOption, _threads.Automatic + _threads.Manual);
+            }
+        }
+    }
 
     private bool TryFlush()
     {

@@ -36,7 +36,7 @@ internal sealed class RocksDbStore : IStore
     private readonly SortedFiles _files;
     private readonly long? _givenCacheBytes;
     private readonly long? _givenBufferBytes;
-    private readonly long _threadBytes;
+    private readonly int _givenThreads;
     private readonly long _processFilesMax = OpenFiles.Max;
     private int _openFilesMax;
     private long _bufferBytes;
@@ -57,7 +57,7 @@ internal sealed class RocksDbStore : IStore
         _logger = context.Logger;
         _givenCacheBytes = RocksDbSettings.Size(context.Settings, "blockCache");
         _givenBufferBytes = RocksDbSettings.Size(context.Settings, "writeBuffer");
-        _threadBytes = (RocksDbSettings.CompactionThreads(context.Settings) - 1L) * Limits.CompactionThreadBytes;
+        _givenThreads = RocksDbSettings.CompactionThreads(context.Settings);
         _bufferBytes = RocksDbSettings.OpeningBufferBytes(context.Settings);
         _wantedBufferBytes = _givenBufferBytes ?? RocksDbSettings.BufferBytes;
         BatchBytes = 2 * _wantedBufferBytes;
@@ -71,7 +71,7 @@ internal sealed class RocksDbStore : IStore
                 _durable = _watermark;
                 _files = new SortedFiles(_db, _path);
                 _control = new CompactionControl(_db, _path) { BufferBytes = _wantedBufferBytes };
-                _compactor = new RangeCompactor(_db, _control, RocksDbSettings.CompactionThreads(context.Settings));
+                _compactor = new RangeCompactor(_db, _control, _givenThreads);
                 _reclaimer = new SpaceReclaimer(_db, _control, _compactor);
                 _reads = new ReadCompaction(_db, _control);
             }
@@ -270,19 +270,22 @@ internal sealed class RocksDbStore : IStore
 
     public StoreMemory Resize(StoreMemory offer)
     {
-        long cache = _givenCacheBytes ?? offer.CacheBytes;
-        long buffer = _givenBufferBytes ?? offer.WriteBufferBytes / RocksDbSettings.WriteBuffersMax;
+        long choose(long? given, long offered) => given is long bytes && (bytes < offered || !offer.IsLimit) ? bytes : offered;
+        long cache = choose(_givenCacheBytes, offer.CacheBytes);
+        long buffer = choose(_givenBufferBytes, offer.WriteBufferBytes / RocksDbSettings.WriteBuffersMax);
+        long additionalThreads = Math.Clamp((offer.ThreadBytesMax ?? long.MaxValue) / Limits.CompactionThreadBytes, 0, _givenThreads - 1);
         Volatile.Write(ref _wantedBufferBytes, buffer);
         lock (_closing)
         {
             if (!_isDisposed)
             {
                 _db.Cache.Resize(cache);
+                _compactor.SetThreads(1 + (int)additionalThreads);
                 RaiseOpenFiles(RocksDbSettings.OpenFilesMax(cache, _processFilesMax));
             }
         }
 
-        return new StoreMemory(cache, buffer * RocksDbSettings.WriteBuffersMax) { ThreadBytes = _threadBytes };
+        return new StoreMemory(cache, buffer * RocksDbSettings.WriteBuffersMax) { ThreadBytes = additionalThreads * Limits.CompactionThreadBytes };
     }
 
     public void ClearCache()

@@ -219,6 +219,29 @@ public sealed class RocksDbTests : StorageContract<RocksDbProvider>
     }
 
     [TestMethod]
+    [DataRow(0, 1)]
+    [DataRow(29, 4)]
+    [DataRow(100, 5)]
+    public void Resize_RunsOnlyTheCompactionThreadsThatFit(long megabytes, int threads)
+    {
+        using var folder = new TemporaryDirectory();
+        using IStore store = Open(folder.Path, ("compactionThreads", "5"));
+        StoreMemory taken = store.Resize(new StoreMemory(1 << 20, 4 << 20) { ThreadBytesMax = megabytes << 20 });
+
+        Assert.AreEqual((threads - 1) * 8 << 20, taken.ThreadBytes);
+        Assert.Contains($"  max_background_compactions={threads}", File.ReadAllLines(Directory.GetFiles(folder.Path, "OPTIONS-*").Max(StringComparer.Ordinal)!));
+    }
+
+    [TestMethod]
+    public void Resize_WithALimit_OverridesLargerSettings()
+    {
+        using var folder = new TemporaryDirectory();
+        using IStore store = Open(folder.Path, ("blockCache", "1gb"), ("writeBuffer", "1mb"));
+        StoreMemory taken = store.Resize(new StoreMemory(20 << 20, 22 << 20) { IsLimit = true });
+        Assert.AreEqual((20L << 20, 2L << 20), (taken.CacheBytes, taken.WriteBufferBytes));
+    }
+
+    [TestMethod]
     public async Task Resize_SetsWhatTheSettingsLeaveOpen()
     {
         using var folder = new TemporaryDirectory();

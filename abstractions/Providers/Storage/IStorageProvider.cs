@@ -156,6 +156,12 @@ public readonly struct StoreMemory(long cacheBytes, long writeBufferBytes)
 
     /// <summary>What background threads beyond the default ones need in addition. An offer has none.</summary>
     public long ThreadBytes { get; init; }
+
+    /// <summary>In an offer, the limit for <see cref="ThreadBytes"/>: the store runs fewer threads to keep it. Null for none.</summary>
+    public long? ThreadBytesMax { get; init; }
+
+    /// <summary>In an offer, whether the store must not take more even if its own settings say so.</summary>
+    public bool IsLimit { get; init; }
 }
 
 /// <summary>What a provider gets to open a store.</summary>

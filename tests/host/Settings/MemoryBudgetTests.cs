@@ -41,6 +41,16 @@ public sealed class MemoryBudgetTests
         MemoryBudget budget = without with { StoreTaken = without.StoreOffer with { ThreadBytes = wanted * Megabyte } };
         Assert.AreEqual((given, without.HeapBytes), (budget.ThreadBytes / Megabyte, budget.HeapBytes + budget.ThreadBytes));
         Assert.AreEqual((without.TargetBytes, null, given == wanted), (budget.TargetBytes, budget.Conflict, budget.Shortfall is null));
+        Assert.AreEqual((budget.ThreadBytes, false), (budget.StoreGrant.ThreadBytesMax, budget.StoreGrant.IsLimit));
+    }
+
+    [TestMethod]
+    public void StoreSettings_ThatLeaveNoHeap_AreReplacedByTheShares()
+    {
+        var without = new MemoryBudget(Machine, 256 * Megabyte, GivenKeyBytes: 0);
+        MemoryBudget budget = without with { StoreTaken = new StoreMemory(1024 * Megabyte, without.StoreOffer.WriteBufferBytes) };
+        Assert.AreEqual((without.Store.Bytes, without.HeapBytes, true), (budget.Store.Bytes, budget.HeapBytes, budget.StoreGrant.IsLimit));
+        Assert.Contains("(1046mb)", budget.Conflict!);
     }
 
     [TestMethod]
