@@ -86,8 +86,8 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
             HasFlushed = () => Flushes!.HasAny,
             ForWrite = key => Keys!.ForWrite(key),
         };
-        _patches = new ValuePatches(context, _deltas, _effects, _paged, _renames, Needs);
         _elements = new ElementVerbs(this, _deltas, _effects, _types, new CollectionDeletes(data, context, _deltas, _effects));
+        _patches = new ValuePatches(context, _deltas, _effects, _paged, _renames, Needs, _elements.Clear);
         Ranges = new CallRanges(this, data, context, _deltas, _elements);
         (_effects.AwaitSweep, _effects.CopyInstead) = (Ranges.AwaitSweep, _renames.CopyInstead);
         Notices = new CallNotices(notifications);

@@ -8,7 +8,7 @@ namespace Marekvs.Storage.Engine.Execution;
 
 /// <summary>Changes a part of a key's single record at the cost of that part, where that can be done.</summary>
 internal sealed class ValuePatches(
-    CausalContext context, CallDeltas deltas, CallEffects effects, PagedValueReads reads, CallRenames renames, ColdNeeds needs)
+    CausalContext context, CallDeltas deltas, CallEffects effects, PagedValueReads reads, CallRenames renames, ColdNeeds needs, Action<KeyEntry> clearElements)
 {
     /// <summary>Up to here it is as cheap to write the whole, and the record stays a plain one.</summary>
     private const int WholeBytesMax = 1024;
@@ -29,6 +29,12 @@ internal sealed class ValuePatches(
             !entry.Value.TryGetLive(entry.Value.Dot, out CellDot value) || value.State == DotState.LiveUnion)
         {
             return false;
+        }
+
+        if (entry is { Doubt: null, Elements.IsVisible: true })
+        {
+            // Like any write, it deletes a collection that concurrent writes have left under its name.
+            clearElements(entry);
         }
 
         if (!IsSettled(entry) || (meaning == PatchKind.Text && entry.Value.Origin != deltas.Dot.Origin && !context.Cluster.IsAlone))

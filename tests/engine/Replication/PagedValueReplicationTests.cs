@@ -2,6 +2,7 @@ using System.Text;
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Records;
 using Marekvs.Abstractions.Resp;
+using Marekvs.Storage.Engine.Resident;
 using Marekvs.Testing;
 
 namespace Marekvs.Storage.Engine.Tests.Replication;
@@ -45,6 +46,40 @@ public sealed class PagedValueReplicationTests : IAsyncDisposable
         Assert.IsInRange(pages, pages + (isRepaired ? 2 : 0), store.RowsRead - before);
         await ConvergeAsync(isRepaired);
         _sites.AssertAll(_sites.A.Run("GET k"), "GET k");
+    }
+
+    /// <summary>Like any write, it deletes the collection that the string hides.</summary>
+    [TestMethod]
+    [DataRow("HSET k f v", "SETBIT k 7 1", 0, false)]
+    [DataRow("HSET k f v", "APPEND k x", 0, true)]
+    [DataRow("HSET k f v", "APPEND k x", 1, false)]
+    [DataRow("HSET k f v", "APPEND k x", 1, true)]
+    [DataRow("HINCRBY k f 1", "SETRANGE k 400000 x", 0, false)]
+    [DataRow("HINCRBY k f 1", "SETBIT k 7 1", 1, true)]
+    public async Task Patch_OverAConcurrentCollection_DoesNotLoadTheString(string collection, string patch, int site, bool isRepaired)
+    {
+        await using var sites = new Sites(2, new RunnerSettings(MemoryMax: 2 << 20));
+        KeyspaceRunner writer = sites.All[site];
+        sites.A.Run($"SET k {Large}");
+        sites.B.Run(collection);
+        sites.PullAll();
+        await writer.ReopenAsync();
+        writer.Cluster.IsAlone = false;
+        long before = ((SortedStore)writer.Store).RowsRead;
+
+        Assert.StartsWith(":", writer.Run(patch));
+
+        Assert.IsLessThan(4, ((SortedStore)writer.Store).RowsRead - before);
+        string patched = writer.Run("GET k");
+        Assert.IsGreaterThan(Large.Length, patched.Length);
+        await writer.CrashAsync();
+        (isRepaired ? (Action)sites.ExchangeAll : sites.PullAll)();
+        sites.AssertSame();
+        sites.AssertAll(patched, "GET k");
+        foreach (KeyspaceData data in sites.All.Select(static one => one.Keyspace.Data))
+        {
+            Assert.IsTrue(data.ShardOf("k"u8.ToArray()).Find(data.HashOf("k"u8), "k"u8) is { Elements: not { IsVisible: true } });
+        }
     }
 
     [TestMethod]
