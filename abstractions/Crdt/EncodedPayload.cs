@@ -13,7 +13,7 @@ public sealed class EncodedPayload
     /// <summary>Its length in bytes.</summary>
     public int Length { get; }
 
-    /// <summary>Encodes it as the pages of a <see cref="PagedValue"/>.</summary>
+    /// <summary>Encodes it as the pages of a <see cref="PagedValue"/>. Those after the first need no row if they are unpatched zeros.</summary>
     /// <param name="record">The bytes of its record.</param>
     /// <param name="row">Holds the row of each page in turn.</param>
     /// <param name="written">Is called with the index of each.</param>
@@ -37,8 +37,12 @@ public sealed class EncodedPayload
                 next = --left > 0 ? ValueBlock.ReadHead(ref heads, next.Index, Length) : default;
             }
 
-            ValuePage.Write(row, ValuePage.Slice(payload, index, ValuePage.Size), revisions);
-            written(index);
+            ReadOnlySpan<byte> bytes = ValuePage.Slice(payload, index, ValuePage.Size);
+            if (index == 0 || bytes.ContainsAnyExcept((byte)0) || revisions.ContainsAnyExcept(default(Dot)))
+            {
+                ValuePage.Write(row, bytes, revisions);
+                written(index);
+            }
         }
 
         return _isPatched ? digest : null;

@@ -137,6 +137,7 @@ public sealed class PagedValueTests : IAsyncDisposable
     [DataRow("EXISTS k")]
     [DataRow("EXPIRE k 100")]
     [DataRow("SETRANGE k 16380 patched", "SETBIT k 9000000 0", "APPEND k end")]
+    [DataRow("SETBIT k 16000000 1", "SETBIT k 14000000 0", DisplayName = "sparse")]
     public async Task Value_InASingleRow_IsPagedAtTheNextStart(params string[] commands)
     {
         await UnloadAfterAsync([$"SET k {Large}", .. commands]);
@@ -147,7 +148,7 @@ public sealed class PagedValueTests : IAsyncDisposable
         await _runner.ReopenAsync();
 
         Assert.AreEqual(stored with { Id = 0 }, Stored() with { Id = 0 });
-        CollectionAssert.AreEqual(pages, PageContents());
+        CollectionAssert.AreEqual(pages.FindAll(static page => page.TrimEnd('0').Length > "808001".Length), PageContents(), "pages of zeros need no row");
         Assert.AreEqual((0, 7), (Rows(StorageKeys.LargeValues).Count, Store.Get(StorageKeys.State)![0]));
         Assert.AreEqual((value, ttl), (_runner.Run("GET k"), _runner.Run("PTTL k")));
         await UnloadAfterAsync("DEL k");
