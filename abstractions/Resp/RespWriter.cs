@@ -160,6 +160,16 @@ public sealed class RespWriter
         _out.MoveTail(header, mark);
     }
 
+    /// <summary>Makes a byte string of what was written with <see cref="Raw"/> since a mark.</summary>
+    /// <param name="mark">A former <see cref="Length"/>.</param>
+    public void BulkSince(int mark)
+    {
+        int header = Length;
+        Header((byte)'$', header - mark);
+        _out.MoveTail(header, mark);
+        _out.WriteBytes("\r\n"u8);
+    }
+
     /// <summary>Makes a map of what was written since a mark.</summary>
     /// <param name="mark">A former <see cref="Length"/>.</param>
     /// <param name="pairs">The pairs written since.</param>

@@ -27,9 +27,21 @@ internal static class KeyDumps
             return Reply.Error($"ERR cannot dump {obstacle}");
         }
 
-        var writer = new RdbWriter();
-        type.Rdb.Write(key, writer);
-        return Reply.Bulk(RdbPayload.Seal(writer));
+        // Only the reply's buffer is refused before it exceeds the memory budget.
+        RespWriter reply = call.Writer;
+        (int mark, ulong checksum) = (reply.Length, 0);
+        var value = new RdbWriter
+        {
+            Sink = part =>
+            {
+                reply.Raw(part);
+                checksum = Crc64.Append(checksum, part);
+            },
+        };
+        type.Rdb.Write(key, value);
+        reply.Raw(RdbPayload.SealRest(value, checksum));
+        reply.BulkSince(mark);
+        return Reply.Written;
     }
 
     internal static Reply Restore(in CommandCall call)
