@@ -259,12 +259,6 @@ internal sealed class RedoOperations
 
     public void PersistIfSame(long deadline) => Begin(Code.PersistIfSame, kind: null, element: default).WriteInt64(deadline);
 
-    private static bool IsOnDisk(Key key, RecordKind kind, ReadOnlySpan<byte> element, RecordWriter suffix)
-    {
-        ElementSuffix.Write(suffix, kind.Indexed ?? kind, element[(kind.Indexed?.Index!.NameOffset ?? 0)..]);
-        return EngineCall.Find(key)?.Elements is { } elements && !elements.Knows(suffix.Written) && !elements.IsInResidentRange(suffix.Written);
-    }
-
     private static void ApplyPut(ref RecordReader reader, EngineCall call, scoped Key key, RecordKind kind, scoped ReadOnlySpan<byte> element)
     {
         (DotState state, PutDeadline mode) = ((DotState)reader.ReadByte(), (PutDeadline)reader.ReadByte());
@@ -326,6 +320,12 @@ internal sealed class RedoOperations
         {
             key.SetDeadline(code == Code.SetDeadline ? deadline : Cell.NoDeadline);
         }
+    }
+
+    private static bool IsOnDisk(Key key, RecordKind kind, ReadOnlySpan<byte> element, RecordWriter suffix)
+    {
+        ElementSuffix.Write(suffix, kind.Indexed ?? kind, element[(kind.Indexed?.Index!.NameOffset ?? 0)..]);
+        return EngineCall.Find(key)?.Elements is { } elements && !elements.Knows(suffix.Written) && !elements.IsInResidentRange(suffix.Written);
     }
 
     private static ulong FingerprintOf(in ElementValue value, RecordWriter scratch)

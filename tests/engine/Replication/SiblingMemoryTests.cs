@@ -54,11 +54,12 @@ public sealed class SiblingMemoryTests
 
     /// <summary>Neither the collection's average nor the elements that were loaded first tell of the large ones.</summary>
     [TestMethod]
-    [DataRow("HSET", " 2", 0)]
-    [DataRow("HDEL", "", 520 + Fields)]
-    public async Task Write_ToThemAmongSmallElements_StaysNearTheBudget(string command, string value, int reply)
+    [DataRow("HSET", " 2", 0, "EXPIRE k 1000")]
+    [DataRow("HDEL", "", 520 + Fields, "PERSIST k")]
+    public async Task Write_ToThemAmongSmallElements_StaysNearTheBudget(string command, string value, int reply, string lifetime)
     {
         await using Sites sites = await OpenWithHiddenFieldsAsync(smallFields: 40_000, Large + Large + Large);
+        sites.A.Run(lifetime);
         long peak = 0;
         ((SortedStore)sites.A.Store).BeforeGet = () => peak = Math.Max(peak, sites.A.ResidentBytes);
         IEnumerable<int> fields = Enumerable.Range(Fields, 520).Concat(Enumerable.Range(0, Fields));
