@@ -82,12 +82,16 @@ internal sealed class RedoOperations
     public static RecordKind KindOf(EngineCall call, byte tag) =>
         call.KindOf(tag) ?? throw new RecordFormatException($"no loaded module knows record kind {tag}");
 
-    public static void Apply(ReadOnlySpan<byte> operations, EngineCall call, Key key, ref Dot lastPut)
+    /// <summary>Applies operations from an offset on. It stops early at an element on disk once the call has loaded its allowance,
+    /// because the writer of a frame does not see the values that concurrent writes have hidden.</summary>
+    /// <returns>The offset of the first operation that is left.</returns>
+    public static int Apply(ReadOnlySpan<byte> operations, int from, EngineCall call, Key key, ref Dot lastPut)
     {
         var scratch = new RecordWriter();
-        long lifetime = Cell.NoDeadline;
+        (long lifetime, bool hasBegun) = (Cell.NoDeadline, false);
         for (var reader = new RecordReader(operations); reader.Remaining > 0;)
         {
+            int offset = reader.Position;
             var code = (Code)reader.ReadByte();
             byte tag = reader.ReadByte();
             ReadOnlySpan<byte> element = reader.ReadBytes(reader.ReadLength());
@@ -96,9 +100,15 @@ internal sealed class RedoOperations
                 lifetime = reader.ReadInt64();
                 if (!key.Exists && call.EndsAtOnce(lifetime))
                 {
-                    return;
+                    break;
                 }
 
+                continue;
+            }
+
+            if (offset < from)
+            {
+                reader.ReadBytes(from - reader.Position);
                 continue;
             }
 
@@ -109,6 +119,12 @@ internal sealed class RedoOperations
             }
 
             RecordKind kind = KindOf(call, tag);
+            if (hasBegun && call.Ticket!.Supplies is { IsExhausted: true } or { ReadsDirectly: true } && IsOnDisk(key, kind, element, scratch))
+            {
+                return offset;
+            }
+
+            hasBegun = true;
             bool losesDeadline = lifetime != Cell.NoDeadline && !key.Exists;
             switch (code)
             {
@@ -180,6 +196,8 @@ internal sealed class RedoOperations
                 SetKeyDeadline(call, key, lifetime);
             }
         }
+
+        return operations.Length;
     }
 
     public static void SetKeyDeadline(EngineCall call, Key key, long deadline) => ApplyToKey(Code.SetDeadline, deadline, call, key);
@@ -327,6 +345,12 @@ internal sealed class RedoOperations
         {
             key.SetDeadline(code == Code.SetDeadline ? deadline : Cell.NoDeadline);
         }
+    }
+
+    private static bool IsOnDisk(Key key, RecordKind kind, ReadOnlySpan<byte> element, RecordWriter suffix)
+    {
+        ElementSuffix.Write(suffix, kind.Indexed ?? kind, element[(kind.Indexed?.Index!.NameOffset ?? 0)..]);
+        return EngineCall.Find(key)?.Elements is { } elements && !elements.Knows(suffix.Written) && !elements.IsInResidentRange(suffix.Written);
     }
 
     private static ulong FingerprintOf(in ElementValue value, RecordWriter scratch)
