@@ -158,6 +158,20 @@ public sealed class PagedValueTests : IAsyncDisposable
         List<string> PageContents() => Rows(StorageKeys.ValuePages).ConvertAll(static row => Convert.ToHexString(row.Value));
     }
 
+    /// <summary>The same table has every HyperLogLog, so reading it would slow down each start. Only a downgrade can add such a row later.</summary>
+    [TestMethod]
+    public async Task SingleRows_AreNotSearchedAgain_AfterTheFirstCheckpoint()
+    {
+        await UnloadAfterAsync($"SET k {Large}");
+        await _runner.Keyspace.DisposeAsync();
+        StoreInSingleRows(keepsMark: true);
+
+        await _runner.ReopenAsync();
+
+        Assert.HasCount(1, Rows(StorageKeys.LargeValues));
+        Assert.AreEqual(Resp.Bulk(Large), _runner.Run("GET k"));
+    }
+
     [TestMethod]
     public async Task Paging_KilledAfterEveryBatch_GivesTheSameRows()
     {
@@ -229,7 +243,7 @@ public sealed class PagedValueTests : IAsyncDisposable
     }
 
     /// <summary>Rewrites the closed store as versions before paging wrote it.</summary>
-    private void StoreInSingleRows()
+    private void StoreInSingleRows(bool keepsMark = false)
     {
         var (batch, row) = (new WriteBatch(), new RecordWriter());
         foreach ((byte[] key, byte[] value) in Rows(StorageKeys.Heads))
@@ -244,6 +258,11 @@ public sealed class PagedValueTests : IAsyncDisposable
         }
 
         batch.DeleteRange([StorageKeys.ValuePages], [StorageKeys.ValuePages + 1]);
+        if (!keepsMark)
+        {
+            batch.Delete(StorageKeys.ValuesArePaged);
+        }
+
         batch.Put(StorageKeys.State, [6, .. Store.Get(StorageKeys.State)![1..]]);
         Store.Commit(batch);
     }

@@ -241,9 +241,9 @@ internal sealed class CallRunner(
                 return held;
             }
 
-            if (ticket.Overflow is { } overflow)
+            if (ticket.Overflow is not null)
             {
-                return overflow.Park(ticket, context.Cluster, call.Random, time);
+                return ParkForSlices(call, ticket);
             }
 
             if (ticket.IsOfMaster)
@@ -313,8 +313,9 @@ internal sealed class CallRunner(
 
             if (failure is OutOfMemoryException && (hasOverflowed || (slicesHelp && work.CanRunAgain)))
             {
-                ticket.Overflow = CallOverflow.Of(call, context.Cluster);
-                return ticket.Overflow.Park(ticket, context.Cluster, call.Random, time);
+                bool takesLock = call.Footprint.IsFollowing && context.Cluster is { UsesLocks: true, LocksWrites: true };
+                ticket.Overflow = new CallOverflow(takesLock ? [.. call.Footprint.Partitions] : []);
+                return ParkForSlices(call, ticket);
             }
 
             ticket.Finish();
@@ -345,7 +346,7 @@ internal sealed class CallRunner(
         call.Begin(
             now, dot, (flags & CommandFlags.ReadOnly) != 0, ticket, session,
             noTouch: (flags & CommandFlags.NoTouch) != 0 || session.NoTouch, work.RunsCommands);
-        if (work.RunsCommands && dot != default && call.MayOverflow)
+        if (call.MayOverflow && dot != default)
         {
             call.Effects.Limit.Begin(data.Memory.BytesMax, work.RequestBytes);
         }
@@ -558,6 +559,25 @@ internal sealed class CallRunner(
             waits.Counts.AddParked(-1);
             ticket.Resume();
         });
+        return ExecuteOutcome.Parked;
+    }
+
+    /// <summary>Parks a call that has overflowed until it has its lock, and then hands it over to the sliced commands.</summary>
+    private ExecuteOutcome ParkForSlices(EngineCall call, CallTicket ticket)
+    {
+        ticket.ReleaseSupplies();
+        ticket.Park();
+        if (ticket.Overflow!.TryKeep(ticket.Peers?.Fence))
+        {
+            (ticket.WantsSlices, ticket.Slicing, ticket.Seed, ticket.TakesLong) = (true, Slicing.None, (ulong)call.Random.Next(), true);
+            ticket.Resume();
+        }
+        else
+        {
+            ticket.Peers ??= new PeerWaits(context.Cluster.Fences!, ticket.Resume, time);
+            ticket.Peers.Lock(FenceKind.Exclusive, ticket.Overflow.LockedPartitions, keys: null);
+        }
+
         return ExecuteOutcome.Parked;
     }
 

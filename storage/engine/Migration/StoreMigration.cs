@@ -60,8 +60,10 @@ internal sealed class StoreMigration(KeyspaceData data, IStore store, Action<lon
         {
             ConvertFormat(state, cursor, pager);
         }
-
-        PageLargeValues(pager);
+        else if (store.Get(StorageKeys.ValuesArePaged) is null)
+        {
+            PageLargeValues(pager);
+        }
     }
 
     private void ConvertFormat(CheckpointState state, MigrationCursor cursor, ValuePager pager)

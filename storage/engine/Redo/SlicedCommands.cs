@@ -137,12 +137,8 @@ internal sealed class SlicedCommands : IAsyncDisposable
 
         _services.Journal.Room.ReleaseBallastIfShort();
         var running = new SlicedCommand(_services, reservation, ticket);
-        if (ticket.Overflow is { } overflow)
-        {
-            (reservation.Lock, ticket.Overflow) = (overflow.TakeLock(ticket), null);
-        }
-
-        ticket.Sliced = running;
+        reservation.Lock = ticket.Overflow is { LockedPartitions: not [] } ? ticket.Peers!.DetachLock() : null;
+        (ticket.Sliced, ticket.Overflow) = (running, null);
         ticket.ReleaseResources();
         var request = new SlicedRequest(
             command, args, session.Database, _services.Data.Databases.Spaces, writer.ProtocolVersion, (int)ticket.Seed!, ticket.Slicing, session.State);
