@@ -157,6 +157,8 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         var watches = new PartitionWatches();
         StreamCursors cursors = _remembered.Cursors;
         _sweeper = new TombstoneSweeper(_data, _context, _reader, _tombstones, _changes);
+        var deadlines = new PassedDeadlines(_data, _context, _reader);
+        _data.Doubts.Hide = entry => deadlines.HideAgain(entry, new CallEffects(_data, _tombstones));
         bool hasPeers = cursors.Nodes.Length > 0;
         _data.Resets.MayStore = partition => (options.Cluster.HasAnswered ? !options.Cluster.IsAlone : hasPeers) && presence.IsHeldOrMoving(partition);
         _data.Resets.ObsoleteThrough = _context.ResetsObsoleteThrough;

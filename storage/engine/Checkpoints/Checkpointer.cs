@@ -247,7 +247,7 @@ internal sealed class Checkpointer
             }
             else
             {
-                TombstoneRow.WriteValue(_value, change.Removed);
+                new TombstoneRow(entry.Partition, entry.Name, suffix, change.Removed).WriteValue(_value);
                 _batch.Put(_key.Written, _value.Written);
             }
         }

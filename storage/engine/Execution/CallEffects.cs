@@ -830,7 +830,8 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
 
     private void Mark(KeyEntry entry, in RecordState state, ReadOnlySpan<byte> suffix)
     {
-        if (state.IsTombstone)
+        // What a doubt hides is covered by the mark of its key.
+        if (state.IsTombstone && state is not { IsHiding: true, Cell.HasMarkers: false })
         {
             Tombstones.Add((entry, suffix.ToArray()));
         }

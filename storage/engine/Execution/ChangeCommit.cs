@@ -49,6 +49,7 @@ internal sealed class ChangeCommit(KeyspaceData data, Notifications notification
 
         if (effects.Tombstones.Count > 0 && cause != ChangeCause.Upkeep)
         {
+            data.Doubts.TakeExcess(effects.Tombstones);
             data.Removals.TakeExcess(effects.Tombstones);
             data.Resets.TakeExcess(effects.Tombstones);
         }

@@ -25,11 +25,18 @@ internal static class HiddenElements
     }
 
     /// <summary>What clients see in place of stored rows, by suffix.</summary>
-    public static Dictionary<byte[], RecordState> Overrides(KeyEntry entry, KeyTypeCatalog types)
+    public static Dictionary<byte[], RecordState> Overrides(KeyEntry entry, KeyTypeCatalog types) => Overrides(Find(entry), types);
+
+    /// <summary>The same for a key that is not in memory.</summary>
+    public static Dictionary<byte[], RecordState> Overrides(IEnumerable<StoredElement> rows, CellEnding ending, KeyTypeCatalog types) => Overrides(
+        rows.Where(row => types.CanHide(row.Suffix[0])).Select(row => row with { State = row.State.Hiding(ending) }).Where(static row => row.State.IsHiding),
+        types);
+
+    private static Dictionary<byte[], RecordState> Overrides(IEnumerable<StoredElement> hidden, KeyTypeCatalog types)
     {
         Dictionary<byte[], RecordState> overrides = new(SuffixComparer.Instance);
         var index = new RecordWriter(64);
-        foreach ((byte[] suffix, RecordState state) in Find(entry))
+        foreach ((byte[] suffix, RecordState state) in hidden)
         {
             overrides[suffix] = state;
             if (!state.IsVisible && types.KindOf(suffix[0]) is { Index: not null } kind)

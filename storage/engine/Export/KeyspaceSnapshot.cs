@@ -21,6 +21,7 @@ public sealed class KeyspaceSnapshot : IDataSnapshot
     private readonly KeyTypeCatalog _types;
     private readonly TimeProvider _time;
     private readonly Func<byte[], ulong> _hashOf;
+    private readonly Predicate<CollectionRow> _isPaged;
     private readonly int[] _spaces;
     private readonly PartitionSet _partitions;
     private readonly (long Keys, long KeysWithDeadline)[] _sizes;
@@ -40,6 +41,7 @@ public sealed class KeyspaceSnapshot : IDataSnapshot
     {
         (_types, _time, _spaces, Passed) = (data.Types, time, data.Databases.Spaces, context.Times.Read().Passed);
         _hashOf = name => data.HashOf(name);
+        _isPaged = row => data.PagesEagerly || data.NeedsPaging(row.Elements, row.PayloadBytes);
         _partitions = partitions;
         _sizes = partitions.IsAll ? Array.ConvertAll(_spaces, space => context.Presence.Count(data, space)) : [];
         foreach ((KeyEntry entry, _) in data.Tombstones.All())
@@ -100,14 +102,17 @@ public sealed class KeyspaceSnapshot : IDataSnapshot
         foreach ((byte[] name, byte[] bytes) in deferred.Sorted())
         {
             HeadRow head = HeadRow.Read(bytes);
-            Begin(call, name, head, ValueOf(head));
-            for (byte[] prefix = StorageKeys.Element(StoredName.SpaceOf(name), head.ObjectId, []); _elements!.MoveNext(prefix);)
+            Fill(call, name, head, ValueOf(head), ReadElements(StorageKeys.Element(StoredName.SpaceOf(name), head.ObjectId, [])));
+            Write(call, file);
+        }
+
+        IEnumerable<StoredElement> ReadElements(byte[] prefix)
+        {
+            while (_elements!.MoveNext(prefix))
             {
                 CountRow(file, cancellation);
-                call.Add(StorageKeys.SuffixIn(_elements.Key), RecordState.Read(_elements.Value));
+                yield return new StoredElement(StorageKeys.SuffixIn(_elements.Key).ToArray(), RecordState.Read(_elements.Value));
             }
-
-            Write(call, file);
         }
 
         void Take(byte[] name, scoped HeadRow head, ulong hash, SnapshotValues pages)
@@ -125,7 +130,7 @@ public sealed class KeyspaceSnapshot : IDataSnapshot
             RecordState value = stored.Length == 0 ? ValueOf(head) : Attach(head, stored, shown, pages);
             if (head.ObjectId == 0)
             {
-                Begin(call, name, head, value);
+                Fill(call, name, head, value, head.Bundle.IsEmpty ? [] : ElementBundle.Read(_types, head.Bundle));
                 Write(call, file);
                 return;
             }
@@ -179,7 +184,8 @@ public sealed class KeyspaceSnapshot : IDataSnapshot
     /// <summary>The paged value that readers of a key see, or the default.</summary>
     private StoredValue FindShown(byte[] name, in HeadRow head, StoredValue[] stored)
     {
-        Dot shown = ValueOf(head).Hiding(_doubts.GetValueOrDefault(name)?.Ending).Dot;
+        RecordState record = ValueOf(head);
+        Dot shown = record.Hiding(_doubts.GetValueOrDefault(name)?.Ending ?? StoredDoubts.Find(head, record)).Dot;
         return Array.Find(stored, value => value.Dot == shown);
     }
 
@@ -192,9 +198,17 @@ public sealed class KeyspaceSnapshot : IDataSnapshot
             : throw new RecordFormatException("the row of a large value is missing");
     }
 
-    private void Begin(SnapshotCall call, byte[] name, in HeadRow head, in RecordState value)
+    private void Fill(SnapshotCall call, byte[] name, in HeadRow head, in RecordState value, IEnumerable<StoredElement> elements)
     {
-        call.Begin(name, _doubts.GetValueOrDefault(name));
+        if (!_doubts.TryGetValue(name, out SnapshotDoubt? doubt) && StoredDoubts.Find(head, value) is { } ending)
+        {
+            // A paged collection is shown whole. Any other is read first, because an index row may precede its element.
+            bool isPaged = head.ObjectId != 0 && _isPaged(CollectionRow.Read(head.Summary));
+            elements = isPaged ? elements : elements.ToList();
+            doubt = new SnapshotDoubt(ending, HiddenElements.Overrides(isPaged ? [] : elements, ending, _types));
+        }
+
+        call.Begin(name, doubt);
         if (!value.IsEmpty && _types.Single is { } single)
         {
             call.Add([single.Kind.Tag], value);
@@ -205,9 +219,9 @@ public sealed class KeyspaceSnapshot : IDataSnapshot
             call.Add([StorageKeys.RegisterTag], RecordState.Read(head.Register));
         }
 
-        if (!head.Bundle.IsEmpty)
+        foreach ((byte[] suffix, RecordState state) in elements)
         {
-            ElementBundle.Read(_types, head.Bundle).ForEach(element => call.Add(element.Suffix, element.State));
+            call.Add(suffix, state);
         }
     }
 

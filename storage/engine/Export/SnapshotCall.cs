@@ -39,7 +39,7 @@ internal sealed class SnapshotCall(KeyTypeCatalog types, SnapshotRecords records
         records.Clear();
     }
 
-    public void Add(ReadOnlySpan<byte> suffix, RecordState state)
+    public void Add(byte[] suffix, RecordState state)
     {
         byte tag = suffix[0];
         if (tag is StorageKeys.ElementDeadlineTag or StorageKeys.RunTag)
@@ -49,7 +49,7 @@ internal sealed class SnapshotCall(KeyTypeCatalog types, SnapshotRecords records
 
         if (_doubt is not null)
         {
-            state = tag == types.Single?.Kind.Tag ? state.Hiding(_doubt.Ending) : _doubt.Overrides.GetValueOrDefault(suffix.ToArray(), state);
+            state = tag == types.Single?.Kind.Tag ? state.Hiding(_doubt.Ending) : _doubt.Overrides.GetValueOrDefault(suffix, state);
         }
 
         if (tag == StorageKeys.RegisterTag)
@@ -62,7 +62,7 @@ internal sealed class SnapshotCall(KeyTypeCatalog types, SnapshotRecords records
         }
         else if (state.IsVisible)
         {
-            records.Add(suffix.ToArray(), state);
+            records.Add(suffix, state);
             _collection = types.Shown(_collection, tag);
         }
     }
@@ -165,7 +165,7 @@ internal sealed class SnapshotCall(KeyTypeCatalog types, SnapshotRecords records
     }
 }
 
-/// <summary>A <see cref="KeyEntry.Doubt"/>, which the store does not know.</summary>
+/// <summary>A <see cref="KeyEntry.Doubt"/>, and what it hides.</summary>
 /// <param name="Ending">The deadline.</param>
-/// <param name="Overrides">See <see cref="HiddenElements.Overrides"/>.</param>
+/// <param name="Overrides">See <see cref="HiddenElements.Overrides(KeyEntry, KeyTypeCatalog)"/>.</param>
 internal sealed record SnapshotDoubt(CellEnding Ending, Dictionary<byte[], RecordState> Overrides);

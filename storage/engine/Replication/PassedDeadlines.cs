@@ -19,7 +19,8 @@ namespace Marekvs.Storage.Engine.Replication;
 /// after it would drop it everywhere, so a deadline that a write came late to counts only once every node has been
 /// heard.
 /// <para>A late key is listed in the <see cref="TombstoneTable"/>, which keeps it in memory. A lagging replica may get millions, so once
-/// the table is full, <see cref="LateDeadlines"/> stands for them. That can cause a needless doubt, which is safe.</para>
+/// the table is full, <see cref="LateDeadlines"/> stands for them. That can cause a needless doubt, which is safe. Doubted keys
+/// become <see cref="StoredDoubts"/>.</para>
 /// </remarks>
 internal sealed class PassedDeadlines(KeyspaceData data, CausalContext context, ColdReader reader)
 {
@@ -65,9 +66,9 @@ internal sealed class PassedDeadlines(KeyspaceData data, CausalContext context, 
             // It was cancelled or replaced.
             EndDoubt(entry, effects);
         }
-        else if (entry.Doubt is not null && !IsListed(entry))
+        else if (entry.Doubt is not null && !TryEndEmptyDoubt(entry, effects))
         {
-            // A doubt exists only in memory.
+            // The mark has it ended one day.
             effects.Tombstones.Add((entry, Tombstones.Late));
         }
 
@@ -129,7 +130,7 @@ internal sealed class PassedDeadlines(KeyspaceData data, CausalContext context, 
 
         if (!IsFinal(entry, entry.GivenDeadline))
         {
-            return true;
+            return !TryEndEmptyDoubt(entry, effects);
         }
 
         bool isDoubted = entry.HasDoubtedDeadline;
@@ -140,6 +141,21 @@ internal sealed class PassedDeadlines(KeyspaceData data, CausalContext context, 
         }
 
         return false;
+    }
+
+    /// <summary>Hides the old content of a key that was read with its doubt. That is no change of the key, so one that was shown whole and
+    /// has nothing newer stays as it is.</summary>
+    public void HideAgain(KeyEntry entry, CallEffects effects)
+    {
+        // The oldest change, so that a delete or flush can still cover the slice.
+        effects.Streamed = new Stamp(1);
+        Show(entry, entry.Doubt, effects);
+        if (!entry.HasContent)
+        {
+            effects.Undo();
+        }
+
+        entry.IsTouched = false;
     }
 
     /// <summary>A record as it is shown while a deadline of its key is doubted. What is merged with what comes is shown
@@ -165,6 +181,19 @@ internal sealed class PassedDeadlines(KeyspaceData data, CausalContext context, 
     {
         entry.Doubt = new CellEnding(entry.Deadline, entry.DeadlineGivenAt);
         Show(entry, entry.Doubt, effects);
+    }
+
+    /// <summary>A key that shows nothing could not leave memory. Without its doubt it is an expired key, which the next write doubts again.</summary>
+    private bool TryEndEmptyDoubt(KeyEntry entry, CallEffects effects)
+    {
+        if (entry is not { HasDoubtedDeadline: true, HasContent: false } || !data.Doubts.AreTooMany)
+        {
+            return false;
+        }
+
+        data.LateDeadlines.Add(entry.GivenDeadline);
+        EndDoubt(entry, effects);
+        return true;
     }
 
     private void EndDoubt(KeyEntry entry, CallEffects effects)

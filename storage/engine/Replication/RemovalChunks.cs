@@ -63,7 +63,7 @@ internal sealed class RemovalChunks(KeyspaceData data, CausalContext context, Co
         var preload = new Preload(data, reader);
         IEnumerable<(byte[], byte[], StoredReset?)> stored = data.Resets.In(partition)
             .Select(static reset => (reset.Name, reset.Suffix, (StoredReset?)reset))
-            .Concat(data.Removals.In(partition).Select(static row => (row.Name, row.Suffix, (StoredReset?)null)));
+            .Concat(data.Removals.In(partition).Where(static row => !row.IsOfDoubt).Select(static row => (row.Name, row.Suffix, (StoredReset?)null)));
         foreach ((byte[] name, byte[] suffix, StoredReset? reset) in stored)
         {
             try

@@ -54,11 +54,14 @@ internal sealed class RemovalSweeper(KeyspaceData data, CausalContext context, C
     /// <summary>The owners have those of a partition that has left this node.</summary>
     private bool IsDue(ushort partition, Stamp removed) => !context.Presence.IsWhole(partition) || removed <= context.StableIn(partition);
 
+    /// <summary>A stable deadline need not be final yet. Its key would be loaded in vain.</summary>
+    private bool IsOpen(TombstoneRow doubt) => context.Presence.IsWhole(doubt.Partition) && doubt.Removed.UnixMilliseconds > context.ReapedThrough;
+
     /// <returns>False if a checkpoint has to make room for further changes.</returns>
     private bool Visit(TombstoneRow row)
     {
         ulong hash = data.HashOf(row.Partition, row.Name);
-        if (!IsDue(row.Partition, row.Removed))
+        if (!IsDue(row.Partition, row.Removed) || (row.IsOfDoubt && IsOpen(row)))
         {
             data.Removals.Keep(hash, row.Removed);
             return true;

@@ -182,7 +182,7 @@ internal sealed class TombstoneSweeper(
     {
         if (_deadlines.IsOpen(entry, _effects))
         {
-            return true;
+            return !data.Doubts.TryTake(entry);
         }
 
         if (!entry.IsDropped)

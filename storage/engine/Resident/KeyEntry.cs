@@ -170,7 +170,8 @@ internal sealed class KeyEntry : KeyHandle
     /// <summary>Whether there is a value, be it one that is hidden until a doubt has ended.</summary>
     private bool HasValue => Value.IsVisible || Value.IsHiding;
 
-    private static Stamp GivenAt(in RecordState state)
+    /// <summary>When a record was last given its deadline.</summary>
+    public static Stamp GivenAt(in RecordState state)
     {
         if (state.Cell is null)
         {

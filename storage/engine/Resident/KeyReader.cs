@@ -65,6 +65,7 @@ internal sealed class KeyReader(KeyspaceData data, IStore store, ElementReader e
     {
         if (row.IsEmpty || key.Name.Length > KeyBlock.NameBytesMax ||
             HeadRow.Read(row) is not { TypeOrder: not null, Bundle.IsEmpty: false, Value.IsEmpty: true, HasLargeValue: false, PagedValues.IsEmpty: true } head ||
+            StoredDoubts.Find(head, value: default) is not null ||
             ViewBundle(head, RegisterOf(head), checksRows: false) is not { Tree.Count: >= ElementTree.MeasuredFrom } elements)
         {
             return null;
@@ -153,7 +154,10 @@ internal sealed class KeyReader(KeyspaceData data, IStore store, ElementReader e
         }
 
         entry.HasLargeValueRow = head.HasLargeValue;
-        long nextDeadline = head.HasCollection ? ReadCollection(entry, head, key.SkipsElements) : Cell.NoDeadline;
+        entry.Doubt = StoredDoubts.Find(head, entry.Value);
+
+        // Only a collection that is read whole can hide its old elements.
+        long nextDeadline = head.HasCollection ? ReadCollection(entry, head, key.SkipsElements && entry.Doubt is null) : Cell.NoDeadline;
 
         // Content that was hidden when the row was written is visible now, but is counted only from the key's next change on.
         entry.IsCounted = head.TypeOrder is not null && entry.HasContent;

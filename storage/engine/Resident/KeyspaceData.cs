@@ -42,6 +42,7 @@ internal sealed class KeyspaceData
         Resident = new ResidentKeys(this, clock, times);
         Resets = new StoredResets(types, Tombstones, Checkpoints, ShardOf, () => Memory.BytesMax, _hashSeed, residentElementsMax);
         Removals = new StoredRemovals(Tombstones, Resets, Checkpoints, () => Memory.BatchRows);
+        Doubts = new StoredDoubts(this);
     }
 
     public KeyTypeCatalog Types { get; }
@@ -100,6 +101,8 @@ internal sealed class KeyspaceData
     public StoredResets Resets { get; }
 
     public StoredRemovals Removals { get; }
+
+    public StoredDoubts Doubts { get; }
 
     public ObjectIds Objects { get; } = new();
 

@@ -37,6 +37,12 @@ internal sealed class ResidentKeys(KeyspaceData data, HybridClock clock, Deadlin
         entry.WrittenThrough = clock.Last;
         shard.Add(entry);
         data.Ledger?.Relist(entry);
+        if (entry.Doubt is not null)
+        {
+            data.Doubts.Hide(entry);
+            shard.Account(entry);
+        }
+
         shard.QueueDeadline(entry);
         shard.PackLater(entry);
         MakeRoom(shard, mayEvict);
@@ -102,6 +108,7 @@ internal sealed class ResidentKeys(KeyspaceData data, HybridClock clock, Deadlin
         if (wasCounted && !counted)
         {
             data.Removals.Relist(entry);
+            data.Doubts.Relist(entry);
         }
 
         if (entry.Elements is { HasDependents: true })

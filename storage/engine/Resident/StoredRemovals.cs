@@ -7,6 +7,7 @@ namespace Marekvs.Storage.Engine.Resident;
 /// <summary>
 /// The final removals (XACK) for which the <see cref="TombstoneTable"/> has no room. Each stays in its record, where readers and joins
 /// find it, but only its <see cref="TombstoneRow"/> lists it. So neither the record nor its key has to stay in memory.
+/// <see cref="StoredDoubts"/> are listed in the same way.
 /// </summary>
 /// <remarks>Its lock is taken after a shard's, and before the table's.</remarks>
 internal sealed class StoredRemovals(TombstoneTable table, StoredResets resets, CheckpointRequests checkpoints, Func<long> batchRows)
@@ -45,6 +46,21 @@ internal sealed class StoredRemovals(TombstoneTable table, StoredResets resets, 
             {
                 Add(_next, keyHash, removed);
             }
+        }
+    }
+
+    /// <summary>Lists a record by its row alone, until a timestamp is stable. Its shard is locked.</summary>
+    public void Store(Tombstone record, Stamp removed)
+    {
+        lock (_lock)
+        {
+            table.Store(record, removed);
+            Keep(record.Entry.Hash, removed);
+        }
+
+        if (table.UnsavedCount > batchRows())
+        {
+            checkpoints.Ask();
         }
     }
 
@@ -125,18 +141,7 @@ internal sealed class StoredRemovals(TombstoneTable table, StoredResets resets, 
             return false;
         }
 
-        Stamp newest = cell.Dots.Max(static dot => dot.Stamp);
-        lock (_lock)
-        {
-            table.Store(record, newest);
-            Keep(entry.Hash, newest);
-        }
-
-        if (table.UnsavedCount > batchRows())
-        {
-            checkpoints.Ask();
-        }
-
+        Store(record, cell.Dots.Max(static dot => dot.Stamp));
         return true;
     }
 

@@ -1,0 +1,74 @@
+using Marekvs.Abstractions.Crdt;
+
+namespace Marekvs.Storage.Engine.Resident;
+
+/// <summary>Lets keys with a <see cref="KeyEntry.Doubt"/> leave memory. Only a <see cref="TombstoneRow"/> lists such a key, among the
+/// <see cref="StoredRemovals"/>. Its head row shows the doubt by lacking the deadline that its records have.</summary>
+/// <remarks>The key's shard is locked, unless a member is static.</remarks>
+internal sealed class StoredDoubts(KeyspaceData data)
+{
+    /// <summary>The table limits the number of its keys, so it keeps only those up to this size.</summary>
+    private const int ListedBytesMax = 4 * Tombstone.Bytes;
+
+    private static readonly byte[] Mark = [StorageKeys.LateTag];
+
+    /// <summary>Hides the old content of a key that was read with a doubt.</summary>
+    public Action<KeyEntry> Hide { get; set; } = null!;
+
+    /// <summary>Whether the <see cref="TombstoneTable"/> has no room for further doubts.</summary>
+    public bool AreTooMany => data.Tombstones.Weight >= data.Resets.TombstonesMax / 2;
+
+    /// <summary>The doubt of a stored key that is counted. Any other key with a doubt is listed in the table.</summary>
+    /// <param name="head">Its head row.</param>
+    /// <param name="value">The value of that row.</param>
+    public static CellEnding? Find(in HeadRow head, in RecordState value)
+    {
+        if (head is not { TypeOrder: not null, Deadline: Cell.NoDeadline } || (value.IsVisible ? value.Deadline == Cell.NoDeadline : head.Register.IsEmpty))
+        {
+            return null;
+        }
+
+        RecordState given = value.IsVisible ? value : RecordState.Read(head.Register);
+        return given.Deadline == Cell.NoDeadline ? null : new CellEnding(given.Deadline, KeyEntry.GivenAt(given));
+    }
+
+    /// <summary>Takes the doubts that can be stored from the records that a committed change has marked.</summary>
+    public void TakeExcess(List<(KeyEntry Entry, byte[] Suffix)> marked)
+    {
+        if (marked.Exists(static record => record.Entry.Doubt is not null))
+        {
+            marked.RemoveAll(record => record.Suffix is [StorageKeys.LateTag] && TryTake(record.Entry));
+        }
+    }
+
+    /// <summary>Takes a key out of the table if it needs the room.</summary>
+    public bool TryTake(KeyEntry entry)
+    {
+        if (entry is not { IsDropped: false, HasDoubtedDeadline: true, HasContent: true } || !data.Resets.MayStore(entry.Partition))
+        {
+            return false;
+        }
+
+        // A paged collection is shown whole, so loading it in another form changes what clients see. Redis replicas would miss that.
+        bool keepsItsForm = entry.Elements is not { } elements ||
+            !(elements.IsPaged || data.PagesEagerly || data.NeedsPaging(elements.Tree.Count, elements.Tree.Bytes));
+        bool takesRoom = AreTooMany || (entry.Cost > ListedBytesMax && (keepsItsForm || data.Memory.IsNearlyFull(data.ShardOf(entry.Partition))));
+        if (!takesRoom || (!keepsItsForm && data.Moves.HasReplicas()))
+        {
+            return false;
+        }
+
+        data.LateDeadlines.Add(entry.GivenDeadline);
+        data.Removals.Store(new Tombstone(entry, Mark), Stamp.FromUnixMilliseconds(Math.Max(1, entry.GivenDeadline)));
+        return true;
+    }
+
+    /// <summary>Lists a key again that has lost its content, since such a key must stay in memory.</summary>
+    public void Relist(KeyEntry entry)
+    {
+        if (entry.Doubt is not null)
+        {
+            data.Tombstones.Add(new Tombstone(entry, Mark));
+        }
+    }
+}
