@@ -164,7 +164,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         _data.Resets.ObsoleteThrough = _context.ResetsObsoleteThrough;
         _journalReader = new JournalReader(_context, journal, _remembered.Starts, _waits.Backlog, hasPeers, prefetches: !options.RunsInline);
         var overtaken = new OvertakenStreams(_context.Applied);
-        var gate = new DigestGate(_data, _context);
+        var gate = new DigestGate(_data, _context, new RenamedTombstones(_data, _tombstones));
         var appliers = new Pool<EntryApplier>(() => new EntryApplier(
             _data, _context, locks, journal, _reader, _tombstones, _changes, watches, _waits.Memory, applyLock, gate, logger));
         void checkpoint() => _rounds!.RunAsync(flush: false, CancellationToken.None).GetAwaiter().GetResult();

@@ -6,7 +6,8 @@ using Marekvs.Storage.Engine.Resident;
 namespace Marekvs.Storage.Engine.Execution;
 
 /// <summary>Decides whether a call in a cluster moves a key instead of copying it, and writes the <see cref="ClusterRename"/>.</summary>
-internal sealed class CallRenames(KeyspaceCall call, KeyspaceData data, CausalContext context, CallDeltas deltas, CallEffects effects, ColdNeeds needs)
+internal sealed class CallRenames(
+    KeyspaceCall call, KeyspaceData data, CausalContext context, CallDeltas deltas, CallEffects effects, ColdNeeds needs, RenamedTombstones tombstones)
 {
     private static readonly Refused OutOfOrder = new([.. "TRYAGAIN this node has to catch up before it can change this large string"u8]);
 
@@ -107,9 +108,30 @@ internal sealed class CallRenames(KeyspaceCall call, KeyspaceData data, CausalCo
             needs.Obstacle ??= data.Moves;
         }
 
+        NeedTombstones(source);
+        NeedTombstones(replaced);
+
+        // Peers check the keys as they were before the call, and would not know of the counters that it has reset.
         return !needs.IsEmpty || (ClusterRename.CanDelete(data, replaced, context.Origin) && deltas.IsTidy(source) &&
-            ClusterRename.AreReady(data, source.Partition, source.Name, name, context.Origin) &&
-            !effects.Tombstones.Exists(record => record.Entry == source || record.Entry == replaced));
+            ClusterRename.AreReady(data, tombstones, source.Name, name, context.AppliedWith(source.Partition, deltas.Dot), context.Origin) &&
+            !effects.Tombstones.Exists(record => (record.Entry == source || record.Entry == replaced) &&
+                (!tombstones.IsOfCollection(record.Suffix) || record.Entry.Elements is { HasCounters: true })));
+    }
+
+    private void NeedTombstones(KeyEntry? key)
+    {
+        if (key?.Elements is not { IsPaged: true } elements)
+        {
+            return;
+        }
+
+        foreach ((_, byte[] suffix) in data.Tombstones.Of(key))
+        {
+            if (tombstones.IsOfCollection(suffix) && suffix[0] != StorageKeys.RegisterTag && !elements.Knows(suffix))
+            {
+                needs.Add(new ColdElement(key, elements, elements.Generation, suffix));
+            }
+        }
     }
 
     private bool TryAnnounce(KeyEntry source)
@@ -126,7 +148,7 @@ internal sealed class CallRenames(KeyspaceCall call, KeyspaceData data, CausalCo
     {
         Collection? moved = from.Value.IsVisible ? null : from.Elements;
         call.OnTakeBack(moved is null ? () => needs.RetargetValues(to, from) : () => needs.Retarget(moved, from));
-        ClusterRename.Apply(data, effects, deltas.Rename(from, to, DigestAtStart(from), replaced), from, to);
+        ClusterRename.Apply(data, tombstones, effects, deltas.Rename(from, to, DigestAtStart(from), replaced), from, to);
     }
 
     /// <summary>The digest that a key had before the call, which is when a peer compares it.</summary>

@@ -21,9 +21,10 @@ internal static class ClusterRename
             (data.Kinds.RefusalOf(KindsInUse.CounterRenameTag) is null && elements.CounterOrigins.AreAtMost(writer)));
 
     /// <summary>Moves the content, for the writer, a peer or a replay. The move is announced to <see cref="HeadMoves"/>.</summary>
-    public static void Apply(KeyspaceData data, CallEffects effects, RenameRecord rename, KeyEntry source, KeyEntry destination)
+    public static void Apply(KeyspaceData data, RenamedTombstones tombstones, CallEffects effects, RenameRecord rename, KeyEntry source, KeyEntry destination)
     {
         int firstStep = effects.Steps.Count;
+        List<StoredElement> kept = tombstones.Take(source, effects, rename.Deleted, rename.Dot.Origin);
         Restamp? restamp = null;
         if (ValueMove.CanMove(data, source))
         {
@@ -34,34 +35,18 @@ internal static class ClusterRename
             restamp = MoveElements(data, effects, new Restamp(rename.Deleted, rename.Dot), source, destination);
         }
 
+        kept.ForEach(record => effects.Set(source, record.Suffix, record.State));
         effects.Renames.Add(
             new AppliedRename(rename, source, destination, firstStep, effects.Steps.Count, restamp) { Type = data.Types.TypeOf(destination) });
     }
 
-    /// <summary>Whether neither key has an unfinished sweep, or tombstones that outlive the rename. Those belong to a name, and must not move.
-    /// </summary>
-    public static bool AreReady(KeyspaceData data, ushort partition, byte[] source, byte[] destination, Origin writer) =>
-        data.RangeSweeps.Find(source) is null && data.RangeSweeps.Find(destination) is null &&
-        !data.Removals.MayHave(data.HashOf(source)) && !data.Removals.MayHave(data.HashOf(destination)) &&
-        !(data.Tombstones.HasIn(partition) && Array.Exists(
-            data.Tombstones.In(partition),
-            record => (record.Entry.Name.SequenceEqual(source) || record.Entry.Name.SequenceEqual(destination)) &&
-                record is not { Suffix: [StorageKeys.IncomingTag], Entry.Incoming: null } && WithoutResets(record, writer) is null));
-
-    /// <summary>The writer's removed counters need no reset after the rename, just as those that it moves need none.</summary>
-    /// <returns>What is left of an element; null unless such a reset is its only tombstone.</returns>
-    private static RecordState? WithoutResets(Tombstone record, Origin writer)
+    /// <summary>Whether neither key has an unfinished sweep, or tombstones that stand in the way. Both are in memory or absent.</summary>
+    public static bool AreReady(KeyspaceData data, RenamedTombstones tombstones, byte[] source, byte[] destination, VersionVector deleted, Origin writer)
     {
-        if (record.Entry.Elements is not { HasCounters: true } elements || !elements.Knows(record.Suffix) ||
-            elements.Get(record.Suffix).Cell is not { Slots: [{ IsPresent: false } reset] } cell || reset.Origin != writer ||
-            cell.Dots.Any(static dot => !dot.IsLive))
-        {
-            return null;
-        }
-
-        cell = cell.Clone();
-        cell.Prune(static _ => false, Stamp.Latest);
-        return RecordState.From(cell) is { IsTombstone: false } left ? left : null;
+        Shard shard = data.ShardOf(KeyspaceData.PartitionOf(source));
+        bool isReady(byte[] name, VersionVector? replaced) =>
+            data.RangeSweeps.Find(name) is null && tombstones.Allow(name, shard.Find(data.HashOf(name), name), replaced, writer);
+        return isReady(source, replaced: null) && isReady(destination, deleted);
     }
 
     /// <returns>Null if there are none.</returns>
@@ -76,20 +61,11 @@ internal static class ClusterRename
             return null;
         }
 
-        foreach (Tombstone record in data.Tombstones.In(source.Partition))
-        {
-            if (record.Entry == source && WithoutResets(record, restamp.Dot.Origin) is { } left)
-            {
-                effects.SetElement(source, record.Suffix, left);
-            }
-        }
-
         data.Moves.HasRestampedCounters |= source.Elements.HasCounters;
         effects.SwapElements(source, destination);
         effects.SetProvisionalDigest(destination, restamp.ProvisionalDigest);
         effects.SetRegister(destination, register);
         HeadMove.ShareRows(data, source, destination);
-        HeadMove.MoveTombstones(data, effects, source, destination);
         return restamp;
     }
 

@@ -81,7 +81,7 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
         _deltas = new CallDeltas(context, _effects);
         _values = new ValueVerbs(_deltas, _effects);
         _paged = new PagedValueReads(data, Needs, () => Session is null || Direct!.IsActive);
-        _renames = new CallRenames(this, data, context, _deltas, _effects, Needs)
+        _renames = new CallRenames(this, data, context, _deltas, _effects, Needs, new RenamedTombstones(data, tombstones))
         {
             HasFlushed = () => Flushes!.HasAny,
             ForWrite = key => Keys!.ForWrite(key),

@@ -39,14 +39,6 @@ internal static class HeadMove
         }
     }
 
-    /// <summary>Lists the tombstones in a moved collection under its new name.</summary>
-    public static void MoveTombstones(KeyspaceData data, CallEffects effects, KeyEntry source, KeyEntry destination)
-    {
-        (KeyEntry Entry, byte[] Suffix)[] tombstones =
-            [.. effects.Tombstones, .. data.Tombstones.In(source.Partition).Select(static record => (record.Entry, record.Suffix))];
-        effects.Tombstones.AddRange(tombstones.Where(record => record.Entry == source).Select(record => (destination, record.Suffix)));
-    }
-
     /// <summary>Each entry now answers for rows of the other, so neither the next checkpoint nor a flush may treat it alone.</summary>
     public static void ShareRows(KeyspaceData data, KeyEntry source, KeyEntry destination)
     {
@@ -57,5 +49,13 @@ internal static class HeadMove
             data.Partitions.SliceOf(space, source.Partition).SharesObjects = true;
             data.Partitions.SliceOf(space, destination.Partition).SharesObjects = true;
         }
+    }
+
+    /// <summary>Lists the tombstones in a moved collection under its new name.</summary>
+    private static void MoveTombstones(KeyspaceData data, CallEffects effects, KeyEntry source, KeyEntry destination)
+    {
+        (KeyEntry Entry, byte[] Suffix)[] tombstones =
+            [.. effects.Tombstones, .. data.Tombstones.In(source.Partition).Select(static record => (record.Entry, record.Suffix))];
+        effects.Tombstones.AddRange(tombstones.Where(record => record.Entry == source).Select(record => (destination, record.Suffix)));
     }
 }

@@ -31,13 +31,10 @@ internal sealed class Tombstones(KeyspaceData data, CausalContext context, ColdR
         }
 
         var tombstones = new List<StoredElement>();
-        IEnumerable<Tombstone> records = marked.Select(record => new Tombstone(record.Entry, record.Suffix))
-            .Concat(data.Tombstones.Of(entry))
-            .Where(record => ReferenceEquals(record.Entry, entry) && !IsValue(record.Suffix));
 
         // What a call is writing no owner knows, and its key says so only once it has ended.
         bool isBeingWritten = marked.Exists(record => ReferenceEquals(record.Entry, entry));
-        foreach (Tombstone record in records.Distinct())
+        foreach (Tombstone record in ListedOf(entry, marked).Where(record => !IsValue(record.Suffix)))
         {
             Cell cell = StateOf(record).Tombstones.ToCell();
             if (isBeingWritten)
@@ -57,6 +54,11 @@ internal sealed class Tombstones(KeyspaceData data, CausalContext context, ColdR
 
         return tombstones;
     }
+
+    /// <summary>The records of a key that are in the table, or marked for it; the lock of its shard is held.</summary>
+    public IEnumerable<Tombstone> ListedOf(KeyEntry entry, List<(KeyEntry Entry, byte[] Suffix)> marked) =>
+        marked.Where(record => ReferenceEquals(record.Entry, entry)).Select(static record => new Tombstone(record.Entry, record.Suffix))
+            .Concat(data.Tombstones.Of(entry)).Distinct();
 
     /// <summary>What a record is now; the lock of its shard is held.</summary>
     public RecordState StateOf(Tombstone record)

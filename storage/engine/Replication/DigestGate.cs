@@ -23,7 +23,7 @@ internal enum GateVerdict
 /// <see cref="RangeTombstone"/> with counters. If the keys differ for good, the entry is <i>refused</i>: the stream begins again with a gap
 /// that covers it, and repair brings its result.
 /// </summary>
-internal sealed class DigestGate(KeyspaceData data, CausalContext context)
+internal sealed class DigestGate(KeyspaceData data, CausalContext context, RenamedTombstones tombstones)
 {
     /// <summary>How long an entry holds up its stream for writes of third nodes, or for a sweep.</summary>
     private const int PatienceMilliseconds = 1000;
@@ -153,7 +153,7 @@ internal sealed class DigestGate(KeyspaceData data, CausalContext context)
     private bool HasArrived(RenameRecord rename) =>
         Find(rename.Partition, rename.Destination) is { } key && (key.Elements?.Restamp?.Dot == rename.Dot || key.Value.Dot == rename.Dot);
 
-    private bool IsReady(RenameRecord rename) => ClusterRename.AreReady(data, rename.Partition, rename.Source, rename.Destination, rename.Dot.Origin);
+    private bool IsReady(RenameRecord rename) => ClusterRename.AreReady(data, tombstones, rename.Source, rename.Destination, rename.Deleted, rename.Dot.Origin);
 
     private bool IsBehind(RenameRecord rename) => IsBehind(rename.Partition, rename.Deleted, rename.Dot.Origin);
 

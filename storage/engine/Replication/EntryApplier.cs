@@ -296,7 +296,8 @@ internal sealed class EntryApplier(
             KeyEntry? key = Preload.NeedKey(records.Partition, records.Name);
             if (records.Tag == RenameRecord.Tag)
             {
-                Preload.NeedKey(records.Partition, records.Element);
+                DeclareTombstones(key);
+                DeclareTombstones(Preload.NeedKey(records.Partition, records.Element));
                 continue;
             }
 
@@ -336,6 +337,18 @@ internal sealed class EntryApplier(
         }
 
         return mayScan;
+    }
+
+    /// <summary>A rename reads those of both keys.</summary>
+    private void DeclareTombstones(KeyEntry? key)
+    {
+        foreach ((KeyEntry entry, byte[] suffix) in key is { Elements.IsPaged: true } ? data.Tombstones.Of(key) : [])
+        {
+            if (!Tombstones.IsMark(suffix))
+            {
+                Preload.NeedRecord(entry, suffix);
+            }
+        }
     }
 
     /// <summary>The records of these elements may have been in earlier parts.</summary>

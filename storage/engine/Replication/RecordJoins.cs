@@ -174,7 +174,7 @@ internal sealed class RecordJoins(
     {
         Clears.Add(new PendingClear(rename.Partition, source.Name, new ClearVector(rename.Deleted), rename.Dot.Stamp));
         Clears.Add(new PendingClear(rename.Partition, destination.Name, new ClearVector(rename.Deleted), rename.Dot.Stamp));
-        ClusterRename.Apply(data, Effects, rename, source, destination);
+        ClusterRename.Apply(data, new RenamedTombstones(data, tombstones), Effects, rename, source, destination);
     }
 
     /// <summary>Joins a delete of a key or of everything; a key that there is is resident.</summary>

@@ -466,6 +466,83 @@ public sealed class ClusterRenameTests
         cluster.Check();
     }
 
+    /// <summary>The node that is away keeps the acknowledgements from being forgotten, and has claimed one of their entries.</summary>
+    [TestMethod]
+    [DataRow("XACK {t}a g 1-0 2-0", "RENAME {t}a {t}b", false)]
+    [DataRow("XACK {t}a g 1-0 2-0", "RENAME {t}a {t}b", true)]
+    [DataRow("DBSIZE", "XACK {t}a g 1-0 2-0; RENAME {t}a {t}b", false)]
+    [DataRow("XACK {t}a g 1-0 2-0", "RENAME {t}a {t}b; XLEN {t}b", true)]
+    public void RecentAcknowledgements_DoNotForceACopy_AndStillHideAClaim(string before, string commands, bool isCold)
+    {
+        using ScenarioCluster cluster = Cluster(isCold);
+        Deliver(cluster, "{t}a");
+        cluster.Cut(cluster.B);
+        cluster.Run(cluster.C, before);
+        cluster.Run(cluster.B, "XCLAIM {t}a g other 0 1-0");
+        cluster.Wait(200);
+
+        AssertMoves(cluster, commands);
+
+        Assert.AreEqual("1 3-0 3-0 c 1", ScenarioCluster.Answer(cluster.C, "XPENDING {t}b g"));
+        cluster.C.Crash(losesTail: false);
+        cluster.Start(cluster.C);
+        cluster.Meet();
+        cluster.Agree();
+        cluster.Expect("XPENDING {t}b g", "1 3-0 3-0 c 1");
+        cluster.Run(cluster.A, "XGROUP CREATE {t}a g 0 MKSTREAM", "XCLAIM {t}b g again 0 2-0 FORCE");
+        cluster.Agree();
+        cluster.Expect("XPENDING {t}a g - + 10", "");
+        cluster.Expect("XPENDING {t}b g", "2 2-0 3-0 again 1 c 1");
+        cluster.Check();
+    }
+
+    /// <summary>Both streams have the same pending entries. The node that was away refuses the rename if it has written the source.</summary>
+    [TestMethod]
+    [DataRow("DBSIZE", false)]
+    [DataRow("XADD {t}a * f late", false)]
+    [DataRow("XADD {t}a * f late", true)]
+    public void RecentAcknowledgements_OfTheReplacedStream_DoNotForceACopy_AndHideNothing(string concurrent, bool isCold)
+    {
+        using ScenarioCluster cluster = Cluster(isCold);
+        Deliver(cluster, "{t}a");
+        Deliver(cluster, "{t}b");
+        cluster.Cut(cluster.B);
+        cluster.Run(cluster.C, "XACK {t}b g 1-0 2-0");
+        cluster.Run(cluster.B, concurrent);
+        cluster.Wait(200);
+
+        AssertMoves(cluster, "RENAME {t}a {t}b");
+        cluster.Run(cluster.A, "XCLAIM {t}b g other 0 1-0", "XACK {t}b g 3-0");
+        AssertMoves(cluster, "RENAME {t}b {t}a");
+        AssertMoves(cluster, "RENAME {t}a {t}b");
+
+        cluster.Meet();
+        cluster.Agree();
+        cluster.Wait(3000);
+        cluster.Expect("XPENDING {t}b g", "2 1-0 2-0 c 1 other 1");
+        cluster.Check();
+    }
+
+    [TestMethod]
+    [DataRow("HSET", "HDEL {t}a m1 1; HSET {t}a 2 v; HEXPIRE {t}a 1000 FIELDS 1 3; HDEL {t}a 3")]
+    [DataRow("ZADD", "ZREM {t}a m1; ZADD {t}a GT 1000 m2; ZREM {t}a m2")]
+    public void RecentRemovals_DoNotForceACopy(string add, string removals)
+    {
+        using ScenarioCluster cluster = Cluster();
+        cluster.Run(cluster.C, $"{add} {{t}}a {Pairs}", "EXPIRE {t}a 1000");
+        cluster.Agree();
+        cluster.Cut(cluster.B);
+        cluster.Run(cluster.A, removals.Split("; "));
+        string content = NodeChecks.Show(cluster.A, "{t}a");
+
+        AssertMoves(cluster, "RENAME {t}a {t}b");
+
+        cluster.Meet();
+        cluster.Agree();
+        Assert.AreEqual(content, NodeChecks.Show(cluster.B, "{t}b"));
+        cluster.Check();
+    }
+
     /// <summary>Both streams have an entry and a group of the same names. The short one is copied.</summary>
     [TestMethod]
     [DataRow(2)]
@@ -524,6 +601,25 @@ public sealed class ClusterRenameTests
 
     private static ScenarioCluster Cluster(bool isCold = false) =>
         new(default, options => options with { LargeKeyRecords = 64, IsCold = isCold, SegmentBytes = 1024 * 1024 });
+
+    /// <summary>Makes a stream with three pending entries.</summary>
+    private static void Deliver(ScenarioCluster cluster, string key)
+    {
+        cluster.Run(cluster.A, [.. Enumerable.Range(1, Size).Select(i => $"XADD {key} {i}-0 f v")]);
+        cluster.Run(cluster.A, $"XGROUP CREATE {key} g 0", $"XREADGROUP GROUP g c COUNT 3 STREAMS {key} >");
+        cluster.Agree();
+    }
+
+    /// <summary>Runs a command or a transaction on A, and checks that C applies it at once without getting the elements.</summary>
+    private static void AssertMoves(ScenarioCluster cluster, string commands)
+    {
+        long before = cluster.C.Replica.Journal.End.Position;
+        string[][] all = [.. commands.Split("; ").Select(static line => line.Split(' '))];
+        Assert.DoesNotContain("-", all is [var only] ? cluster.A.Run(only) : cluster.A.Connection.RunTransaction(all));
+        cluster.Wait(200);
+        Assert.IsLessThan(1000, cluster.C.Replica.Journal.End.Position - before);
+        Assert.AreEqual("0", ScenarioCluster.Answer(cluster.C, $"EXISTS {Array.Find(all, static words => words[0] == "RENAME")![1]}"));
+    }
 
     private static void Restart(ScenarioCluster cluster, SimulatedNode node)
     {

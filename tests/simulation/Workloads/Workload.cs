@@ -206,6 +206,9 @@ internal sealed class Workload(Random random, Oracle oracle, Action<string> trac
         new MixedFamily(
             "{x}moved", "XADD K * f U", "XADD K * f U", "XADD K IDMP p U * f v", "XTRIM K MAXLEN 3", "XGROUP CREATE K g 0 MKSTREAM",
             "XREADGROUP GROUP g c COUNT 2 STREAMS K >", "RENAME K L", "RENAME K L", "RENAME K L; XADD L * f U"),
+        new MixedFamily(
+            "{a}moved", "XADD K 1-1 f U; XADD K 1-2 f U; XGROUP CREATE K g 0; XREADGROUP GROUP g c STREAMS K >", "XCLAIM K g U 0 1-1 1-2 FORCE",
+            "XCLAIM K g U 0 1-1 FORCE", "XACK K g 1-1", "XACK K g 1-2", "XACK K g 1-1 1-2; RENAME K L", "RENAME K L", "RENAME K L"),
     ];
 
     /// <summary>Streams whose producers repeat themselves, and whose consumers give entries back.</summary>
