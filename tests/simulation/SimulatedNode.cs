@@ -157,6 +157,7 @@ internal sealed class SimulatedNode : IDisposable
             options, _store, SimulatedModules.Table.Types, Time, new Random(_random.Next()), NullLogger.Instance);
         _keyspace.Faults = _options.Faults;
         _keyspace.Context.PendingDeleteBytesMax = _options.PendingDeleteBytesMax;
+        _keyspace.Data.Doubts.ListedMax = _options.StoresEveryDoubt ? 0 : null;
 
         if (_options.GuardsStore)
         {

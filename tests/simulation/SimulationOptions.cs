@@ -67,6 +67,9 @@ internal sealed record SimulationOptions
     /// <inheritdoc cref="Abstractions.Limits.PendingDeleteBytesMax"/>
     public int PendingDeleteBytesMax { get; init; } = Abstractions.Limits.PendingDeleteBytesMax;
 
+    /// <summary>Whether every key with a doubted deadline may leave memory, as on a replica that has many.</summary>
+    public bool StoresEveryDoubt { get; init; }
+
     /// <summary>Whether replicas apply all entries in parts.</summary>
     public bool SplitsEveryEntry { get; init; }
 

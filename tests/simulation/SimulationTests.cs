@@ -43,6 +43,8 @@ public sealed class SimulationTests
         ["split-entries"] = static seed => SimulationOptions.From(seed) with { SplitsEveryEntry = true, LargeKeyRecords = 16, HasFlushes = seed % 4 == 0 },
         ["paged-lists"] = SimulationOptions.WithPagedKeyLists,
         ["stored-deletes"] = static seed => (seed % 2 == 0 ? SimulationOptions.WithNewcomers(seed) : SimulationOptions.From(seed)) with { PendingDeleteBytesMax = 0 },
+        ["stored-doubts"] = static seed =>
+            SimulationOptions.From(seed) with { Families = Workload.Expiring, StoresEveryDoubt = true, IsCold = true, PromotesCollections = true, CheckpointMilliseconds = 100 },
         ["failing-checkpoints"] = static seed =>
             (seed % 2 == 0 ? SimulationOptions.WithNewcomers(seed) with { PendingDeleteBytesMax = 0 } : SimulationOptions.From(seed)) with { FailsCheckpoints = true },
         ["interrupted-checkpoints"] = static seed =>
@@ -125,6 +127,10 @@ public sealed class SimulationTests
     [TestMethod]
     public void PendingDeletesOnDisk_ManySeeds_BringNothingBack() =>
         RunMany(Seeds.Parse(Environment.GetEnvironmentVariable(SeedsVariable) ?? $"{FamilySeeds}"), "stored-deletes");
+
+    [TestMethod]
+    public void DoubtsOnDisk_ManySeeds_Converge() =>
+        RunMany(Seeds.Parse(Environment.GetEnvironmentVariable(SeedsVariable) ?? $"{FamilySeeds}"), "stored-doubts");
 
     /// <summary>In seed 52, repair brings a delete while others are on disk.</summary>
     [TestMethod]

@@ -180,6 +180,9 @@ internal sealed class PassedDeadlines(KeyspaceData data, CausalContext context, 
     private void Doubt(KeyEntry entry, CallEffects effects)
     {
         entry.Doubt = new CellEnding(entry.Deadline, entry.DeadlineGivenAt);
+
+        // Its head row has to show the doubt before it may leave memory.
+        effects.Touch(entry);
         Show(entry, entry.Doubt, effects);
     }
 

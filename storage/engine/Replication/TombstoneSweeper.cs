@@ -192,7 +192,14 @@ internal sealed class TombstoneSweeper(
         }
 
         changes.Conclude(_effects, ChangeCause.Peer);
-        return entry.Doubt is { } ending && _sweeps.TryAdd(entry, new ExpirySweep(data, reader, entry, ending));
+        if (entry.Doubt is not { } ending)
+        {
+            return false;
+        }
+
+        // The change may have stored the doubt, but a sweep needs its key to stay in memory.
+        data.Tombstones.Add(new Tombstone(entry, Tombstones.Late), hasRow: true);
+        return _sweeps.TryAdd(entry, new ExpirySweep(data, reader, entry, ending));
     }
 
     /// <summary>Advances a sweep until its changes need a checkpoint.</summary>
@@ -272,6 +279,7 @@ internal sealed class TombstoneSweeper(
         var supplies = new CallSupplies();
         long now = context.Times.Read().Passed;
         KeyEntry? entry = null;
+        HashSet<KeyEntry> doubted = [];
         using IStoreScan scan = store.Scan([StorageKeys.TombstoneSpace], [StorageKeys.TombstoneSpace + 1]);
         while (scan.MoveNext())
         {
@@ -301,11 +309,25 @@ internal sealed class TombstoneSweeper(
                     data.Resident.Settle(shard, entry);
                 }
 
+                if (entry.Doubt is not null)
+                {
+                    doubted.Add(entry);
+                }
+
                 _effects.Reset();
             }
         }
 
         supplies.Release();
         data.Tombstones.MarkSaved();
+
+        // A doubt that has only begun now has no row yet.
+        foreach (KeyEntry key in doubted)
+        {
+            lock (data.ShardOf(key.Partition).Lock)
+            {
+                data.Tombstones.Add(new Tombstone(key, Tombstones.Late));
+            }
+        }
     }
 }

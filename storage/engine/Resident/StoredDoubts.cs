@@ -16,7 +16,10 @@ internal sealed class StoredDoubts(KeyspaceData data)
     public Action<KeyEntry> Hide { get; set; } = null!;
 
     /// <summary>Whether the <see cref="TombstoneTable"/> has no room for further doubts.</summary>
-    public bool AreTooMany => data.Tombstones.Weight >= data.Resets.TombstonesMax / 2;
+    public bool AreTooMany => data.Tombstones.Weight >= (ListedMax ?? data.Resets.TombstonesMax / 2);
+
+    /// <summary>Replaces the size of the table from which doubts are stored, in tests.</summary>
+    public long? ListedMax { get; set; }
 
     /// <summary>The doubt of a stored key that is counted. Any other key with a doubt is listed in the table.</summary>
     /// <param name="head">Its head row.</param>

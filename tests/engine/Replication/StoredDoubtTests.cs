@@ -1,4 +1,5 @@
 using System.Text;
+using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Rdb;
 using Marekvs.Storage.Engine.Resident;
 using Marekvs.Testing;
@@ -46,7 +47,7 @@ public sealed class StoredDoubtTests : IAsyncDisposable
         await AssertUnloadedAsync();
         AssertEach(read, reply);
 
-        await StabilizeAsync();
+        await StabilizeAsync(Replica);
         AssertEach(read, reply);
         bool exists = reply != ":0\r\n";
         AssertEach("PTTL k#", exists ? ":-1\r\n" : ":-2\r\n");
@@ -66,7 +67,7 @@ public sealed class StoredDoubtTests : IAsyncDisposable
         await PullAsync(Replica, Later);
         RunForEach(Early, "PERSIST k#");
         await PullAsync(Replica, Early);
-        await StabilizeAsync();
+        await StabilizeAsync(Replica);
 
         AssertEach("ZRANGE k# 0 -1", Resp.Bulks([.. members.Split(' '), "last"]));
     }
@@ -105,10 +106,46 @@ public sealed class StoredDoubtTests : IAsyncDisposable
 
         RunForEach(Replica, "ZREM k# new");
         await AssertUnloadedAsync();
-        await StabilizeAsync();
+        await StabilizeAsync(Replica);
 
         Assert.AreEqual(":0\r\n", Replica.Run($"EXISTS k0 {Last}"));
         Assert.AreEqual((0, 0), (CountRows(Replica, StorageKeys.TombstoneSpace), CountRows(Replica, StorageKeys.Heads)));
+    }
+
+    /// <summary>The TTL ends while the replica is down, and only a counter's reset lists the key. It is paged, so the doubt hides nothing.</summary>
+    [TestMethod]
+    [DataRow(false)]
+    [DataRow(true)]
+    public async Task Doubt_ThatBeginsAtAStart_IsEndedToo(bool isStored)
+    {
+        await using var sites = new Sites(3, new RunnerSettings(ResidentElementsMax: 16));
+        sites.A.Run("ZADD z " + string.Join(' ', Enumerable.Range(0, 30).Select(static i => $"{i} m{i}")));
+        RunForEach(sites.A, "ZINCRBY z 1 gone;ZREM z gone;PEXPIRE z 1000", keys: 1);
+        sites.C.Advance(2000);
+        sites.C.Run("ZADD z 1 new");
+        await PullAsync(sites.B, sites.C);
+        await PullAsync(sites.B, sites.A);
+        await sites.B.Keyspace.CheckpointAsync();
+        sites.B.Advance(3000);
+        await sites.B.CrashAsync();
+        sites.B.Keyspace.Data.Doubts.ListedMax = isStored ? 0 : null;
+        (sites.B.Cluster.IsAlone, sites.B.Cluster.StableThrough) = (false, static (_, _) => Stamp.Zero);
+        await sites.B.Keyspace.TickAsync();
+
+        await StabilizeAsync(sites.B);
+
+        Assert.AreEqual(Resp.Bulks("new") + ":-1\r\n", sites.B.Run("ZRANGE z 0 -1") + sites.B.Run("PTTL z"));
+    }
+
+    private static async Task StabilizeAsync(KeyspaceRunner site)
+    {
+        site.Cluster.StableThrough = static (_, now) => now;
+        for (int second = 0; second < 10; second++)
+        {
+            site.Advance(1000);
+            await site.Keyspace.TickAsync();
+            await site.Keyspace.CheckpointAsync();
+        }
     }
 
     private static void RunForEach(KeyspaceRunner site, string commands, int keys = Keys)
@@ -142,17 +179,6 @@ public sealed class StoredDoubtTests : IAsyncDisposable
         for (int i = 0; i < keys; i++)
         {
             Assert.AreEqual(reply, Replica.Run(command.Replace("#", $"{i}", StringComparison.Ordinal)), $"key {i}");
-        }
-    }
-
-    private async Task StabilizeAsync()
-    {
-        Replica.Cluster.StableThrough = static (_, now) => now;
-        for (int second = 0; second < 10; second++)
-        {
-            Replica.Advance(1000);
-            await Replica.Keyspace.TickAsync();
-            await Replica.Keyspace.CheckpointAsync();
         }
     }
 

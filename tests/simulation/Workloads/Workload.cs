@@ -174,6 +174,16 @@ internal sealed class Workload(Random random, Oracle oracle, Action<string> trac
         new MixedFamily("recent", "XADD K * f U", "XADD K * g U", "XADD K MAXLEN 2 * f U", "XTRIM K MAXLEN 0"),
     ];
 
+    /// <summary>Keys with short TTLs, which are written again without a new one.</summary>
+    public static IReadOnlyList<Family> Expiring() =>
+    [
+        new MixedFamily("members", "SADD K U", "SADD K U", "SPOP K", "PEXPIRE K T", "PEXPIRE K T", "PERSIST K"),
+        new MixedFamily("scores", "ZADD K T U", "ZINCRBY K 1 a", "ZPOPMIN K", "PEXPIRE K T", "PEXPIRE K T", "RENAME K L", "DEL K"),
+        new MixedFamily("fields", "HSET K U U", "HINCRBY K a 1", "HPEXPIRE K T FIELDS 1 a", "HDEL K a", "PEXPIRE K T", "PEXPIRE K T"),
+        new MixedFamily("queue", "RPUSH K U", "RPUSH K U", "LPOP K", "PEXPIRE K T"),
+        new MixedFamily("hits", "INCR K", "INCR K", "PEXPIRE K T", "PEXPIRE K T", "DEL K", "SADD K U"),
+    ];
+
     /// <summary>Collections that are renamed within their partition.</summary>
     public static IReadOnlyList<Family> Renames() =>
     [
