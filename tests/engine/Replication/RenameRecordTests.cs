@@ -42,6 +42,33 @@ public sealed class RenameRecordTests
         sites.AssertAll(sites.A.Run("ZRANGE {t}b 0 -1 WITHSCORES"), "ZRANGE {t}b 0 -1 WITHSCORES");
     }
 
+    /// <summary>C has B's removal before its element. The renaming node has neither.</summary>
+    [TestMethod]
+    [DataRow("{t}a", ApplyOutcome.Applied)]
+    [DataRow("{t}b", ApplyOutcome.OutOfPlace)]
+    public async Task EarlyRemoval_AtAPeer_OutlivesTheRename(string key, ApplyOutcome outcome)
+    {
+        await using Sites sites = Filled(4);
+        KeyspaceRunner late = sites.All[3];
+        sites.PullAll();
+        late.Run($"ZADD {key} 1 late");
+        Sites.Pull(sites.B, late);
+        sites.B.Run($"ZREM {key} late");
+        Sites.Pull(sites.C, sites.B);
+        await sites.C.Keyspace.ReloadAsync();
+        sites.A.Run("RENAME {t}a {t}b");
+
+        Assert.AreEqual(outcome, Sites.Pull(sites.C, sites.A));
+        await PacedReplication.CrashAsync(sites.C);
+        Sites.Pull(sites.C, late);
+
+        Assert.AreEqual("$-1\r\n", sites.C.Run($"ZSCORE {key} late"));
+        sites.C.Advance(100);
+        await sites.C.Keyspace.TickAsync();
+        Assert.AreEqual(ApplyOutcome.Applied, Sites.Pull(sites.C, sites.A));
+        Assert.AreEqual(Resp.Integer(0) + Resp.Integer(Members), sites.C.Run("EXISTS {t}a") + sites.C.Run("ZCARD {t}b"));
+    }
+
     [TestMethod]
     public async Task Rename_DuringACheckpointOfThePeer_IsAskedForAgain()
     {
