@@ -20,8 +20,10 @@ internal ref struct EntryTrim(Key key, TrimOptions trim, StreamId? unseen)
     private const int BatchLengthMax = 256;
     private const int BatchBytesMax = 64 * 1024;
 
-    /// <summary>Walking past so many entries takes about as long as removing one.</summary>
-    private const int HeldPerRemoval = 4;
+    /// <summary>Walking past so many entries on disk takes about 7 ms, which is as long as other clients should wait.</summary>
+    private const int HeldMax = 2048;
+
+    private const int RecordsPerHeld = Limits.SlicedTrimElementsMin / HeldMax;
 
     /// <summary>What is read from disk for an entry that stays, besides its fields.</summary>
     private const int HeldBytes = 256;
@@ -58,13 +60,13 @@ internal ref struct EntryTrim(Key key, TrimOptions trim, StreamId? unseen)
         EntryWalk walk = EntryWalk.Forward(_key, start, last);
 
         // After its sliced trim, an XADD does not walk past all held entries again.
-        long heldMax = isRepeated ? Limits.SlicedTrimElementsMin : long.MaxValue;
+        long heldMax = isRepeated ? HeldMax : long.MaxValue;
         for (long held = 0; held < heldMax && Wanted(count) is > 0 and long wanted && TryRead(walk, Math.Max(wanted, held), out long bytes);)
         {
             int taken = Take(Wanted(count));
             int kept = _batch.Count - taken;
             held += kept;
-            if (_call.HasMissed || !(isRepeated || meter.TryAdd(bytes + (kept * HeldBytes), taken + (kept / HeldPerRemoval))))
+            if (_call.HasMissed || !(isRepeated || meter.TryAdd(bytes + (kept * HeldBytes), taken + (kept * RecordsPerHeld))))
             {
                 return false;
             }

@@ -29,6 +29,22 @@ public sealed class ReferencedTrimTests
         Assert.StartsWith($"*4\r\n:{pending}\r\n", sites.A.Run("XPENDING k g"));
     }
 
+    /// <summary>Walking past them takes about 3 µs each on disk.</summary>
+    [TestMethod]
+    [DataRow(2000, false)]
+    [DataRow(2500, true)]
+    public async Task Trim_PastThousandsOfPendingEntries_ReleasesTheLock(int pending, bool releases)
+    {
+        await using Sites sites = Fill(pending);
+        sites.A.Run($"XGROUP SETID k g {pending}");
+        long acquisitions() => sites.A.Keyspace.Data.Shards.Sum(static shard => shard.Queue.Acquisitions);
+        long before = acquisitions();
+
+        Assert.AreEqual(Resp.Integer(0), sites.A.Run("XTRIM k MAXLEN 0 ACKED"));
+
+        Assert.AreEqual(releases, acquisitions() - before > 5);
+    }
+
     [TestMethod]
     public async Task Lrem_OfManyElements_ReleasesTheLockToo()
     {
