@@ -63,6 +63,7 @@ internal sealed class Node : IAsyncDisposable
             throw wasStopped ? new OperationCanceledException() : new StartException(failure);
         }
 
+        blueprint.Memory.PromoteStartupObjects();
         node.Serve();
         return node;
     }
