@@ -10,14 +10,25 @@ internal sealed class ShardQueue
     private const int Busy = 1;
     private const int Awaited = 2;
 
+    /// <summary>On busy cores, a waiting thread may not run before the scheduler's next tick.</summary>
+    private const int GiveWayMilliseconds = 5;
+
+    private const long Never = -1;
+
     // Most scripts are short and nobody waits for them: those never take the lock.
     private readonly Lock _lock = new();
     private List<IKeyWaiter> _waiting = [];
     private int _state;
     private int _contenders;
 
+    // The acquisitions when parked calls were last resumed.
+    private long _resumedAt = Never;
+
     /// <summary>How often calls have locked the shard; changed under that lock.</summary>
     public long Acquisitions { get; set; }
+
+    /// <summary>Whether a call waits for the lock, or was parked and has yet to come back for it.</summary>
+    public bool ExpectsCall => Volatile.Read(ref _contenders) > 0 || Volatile.Read(ref _resumedAt) == Acquisitions;
 
     /// <summary>Counts calls that begin (1) or cease (-1) to wait for the lock itself.</summary>
     public void CountContender(int change) => Interlocked.Add(ref _contenders, change);
@@ -27,9 +38,9 @@ internal sealed class ShardQueue
     public void GiveWay()
     {
         long acquisitions = Acquisitions;
-        if (Volatile.Read(ref _contenders) > 0)
+        if (ExpectsCall && !SpinWait.SpinUntil(() => !ExpectsCall || Acquisitions != acquisitions, GiveWayMilliseconds))
         {
-            SpinWait.SpinUntil(() => Volatile.Read(ref _contenders) == 0 || Acquisitions != acquisitions, millisecondsTimeout: 1);
+            Interlocked.CompareExchange(ref _resumedAt, Never, acquisitions);
         }
     }
 
@@ -45,6 +56,7 @@ internal sealed class ShardQueue
             return null;
         }
 
+        Volatile.Write(ref _resumedAt, Acquisitions);
         lock (_lock)
         {
             List<IKeyWaiter> waiting = _waiting;
