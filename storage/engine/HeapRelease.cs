@@ -20,6 +20,9 @@ internal sealed class HeapRelease(IProcessMemory process)
     private long _lowestBytes;
     private long _fullCollection;
 
+    /// <summary>Whether the heap has just been compacted, so that doing it again would gain nothing.</summary>
+    public bool FollowsDefragmentation { get; init; }
+
     /// <summary>Whether, after the last step, most of the free space still lies between live objects.</summary>
     public bool IsFragmented => FreeBytes > Math.Max(FragmentedBytesMin, _highestBytes - process.CommittedBytes);
 

@@ -25,6 +25,9 @@ internal interface IProcessMemory
     /// <summary>Stops all threads, collects all garbage and returns free pages to the system.</summary>
     void Compact();
 
+    /// <summary>The same, but leaves the free pages to later collections. Returning them takes most of the time if little is alive.</summary>
+    void Defragment();
+
     /// <summary>Returns unused pages outside the managed heap to the system, on another thread.</summary>
     void TrimInBackground();
 
@@ -84,6 +87,8 @@ internal sealed class ProcessMemory : IProcessMemory
         HeapRoom.OfProcess.GiveBack();
         NativeHeap.Trim();
     }
+
+    public void Defragment() => GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: true, compacting: true);
 
     public void TrimInBackground() => _ = Task.Run(() =>
     {

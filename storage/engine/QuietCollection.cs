@@ -45,6 +45,7 @@ internal sealed class QuietCollection(KeyspaceData data, JournalLog journal, Che
     private long _peakBytes;
     private long _nearPeakAt = time.GetTimestamp();
     private HeapRelease? _release;
+    private (long PeakBytes, long ResidentBytes) _atRelease;
     private bool _hasShrunk;
     private long? _collectionAtShrink;
     private bool _hasFreeSpace;
@@ -77,6 +78,7 @@ internal sealed class QuietCollection(KeyspaceData data, JournalLog journal, Che
         if (_release is null && _hasShrunk && time.GetElapsedTime(_nearPeakAt) >= ShrunkFor)
         {
             // What is deleted from now on may need another release.
+            _atRelease = (_peakBytes, resident);
             (_release, _peakBytes, _nearPeakAt) = (new HeapRelease(process), resident, time.GetTimestamp());
         }
 
@@ -118,9 +120,15 @@ internal sealed class QuietCollection(KeyspaceData data, JournalLog journal, Che
         }
 
         _release = null;
-        if (release.IsFragmented && IsHeapSmall)
+        if (release.IsFragmented && ResidentBytes <= _atRelease.ResidentBytes - GrowthBytesMin)
         {
-            Compact();
+            // The delete has gone on meanwhile. Another release may free the regions that seem fragmented now.
+            _peakBytes = Math.Max(_peakBytes, _atRelease.PeakBytes);
+        }
+        else if (release is { IsFragmented: true, FollowsDefragmentation: false } && IsHeapSmall)
+        {
+            process.Defragment();
+            _release = new HeapRelease(process) { FollowsDefragmentation = true };
         }
         else
         {

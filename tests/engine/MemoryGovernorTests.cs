@@ -208,6 +208,8 @@ public sealed class MemoryGovernorTests
 
         public void Compact() => (CommittedBytes, HeapBytes, Compactions) = (Keys, Keys, Compactions + 1);
 
+        public void Defragment() => HeapBytes = Keys;
+
         public void TrimInBackground() => FreeNative = 0;
 
         public void CollectInBackground() => HeapBytes = Keys;

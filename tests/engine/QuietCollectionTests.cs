@@ -127,7 +127,7 @@ public sealed class QuietCollectionTests
             time.Advance(TimeSpan.FromSeconds(1));
         }
 
-        Assert.AreEqual(1, heap.Compactions, "An idle node returns the rest.");
+        Assert.AreEqual(expected + 1, heap.Compactions, "An idle node returns the rest.");
 
         void KeepBusy(int ticks)
         {
@@ -135,6 +135,41 @@ public sealed class QuietCollectionTests
             {
                 time.Advance(TimeSpan.FromMilliseconds(100));
                 client.Run("BAG.COUNT b");
+            }
+        }
+    }
+
+    /// <summary>Regions that are still being emptied look like fragmentation.</summary>
+    [TestMethod]
+    public async Task MassDelete_ThatGoesOnDuringTheRelease_IsNotCompactedYet()
+    {
+        using var directory = new TemporaryDirectory();
+        var modules = new ModuleTable([new BagModule(), new KeysModule()]);
+        var time = new FakeTimeProvider();
+        var heap = new RegionHeap(time, 600 << 20);
+        await using Keyspace keyspace = Open(directory, modules, heap, time);
+        var client = new KeyspaceConnection(1, keyspace, modules);
+        for (int i = 0; i < 6_000; i++)
+        {
+            client.Run($"BAG.PUT b{i / 5000} n{i} {new string('v', 4000)}");
+        }
+
+        RunWhile(() => true, ticks: 10);
+        client.Run("DEL b0");
+        RunWhile(() => heap.LastFullCollection == 0, ticks: 400);
+        client.Run("DEL b1");
+        RunWhile(() => true, ticks: 250);
+        Assert.AreEqual(0, heap.Compactions);
+
+        RunWhile(() => heap.Compactions == 0, ticks: 300);
+        Assert.AreEqual(1, heap.Compactions);
+
+        void RunWhile(Func<bool> goesOn, int ticks)
+        {
+            for (int tick = 0; tick < ticks && goesOn(); tick++)
+            {
+                time.Advance(TimeSpan.FromMilliseconds(100));
+                client.Run("BAG.COUNT b0");
             }
         }
     }

@@ -27,7 +27,10 @@ internal sealed class RegionHeap(TimeProvider time, long occupiedBytes) : IProce
         (CommittedBytes, LargestDecommit, _collectedAt) = (CommittedBytes - bytes, Math.Max(LargestDecommit, bytes), time.GetTimestamp());
     }
 
-    public void Compact() => (CommittedBytes, Compactions) = (HeapBytes, Compactions + 1);
+    public void Compact() =>
+        (CommittedBytes, LargestDecommit, Compactions) = (HeapBytes, Math.Max(LargestDecommit, CommittedBytes - HeapBytes), Compactions + 1);
+
+    public void Defragment() => (occupiedBytes, Compactions) = (40 << 20, Compactions + 1);
 
     public void TrimInBackground()
     {
