@@ -218,6 +218,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         _upkeep = new Upkeep(
             _data, _context, journal, _rounds, tasks, new QuietCollection(_data, journal, _rounds, options.Process, time), options.RunsInline,
             logger);
+        _data.Promotion.CollectYoung = options is { BackgroundWork: true, RunsInline: false } ? RemovalCollection.CollectOnPool : null;
         _sync = options.Sync;
         _syncer = new JournalSyncer(journal, SyncInterval);
     }

@@ -57,8 +57,16 @@ internal sealed class KeyRange(KeyspaceData data, ColdReader reader)
     public static bool IsOneRecord(byte[] from, byte[]? to) => to is [_, .., 0] && to.AsSpan(..^1).SequenceEqual(from);
 
     /// <summary>Records from a suffix on and before another.</summary>
-    public List<StoredElement> Read(KeyEntry entry, byte[] from, byte[]? to) =>
-        [.. From(entry, from, to).TakeWhile(record => IsBefore(record.Suffix, to))];
+    public List<StoredElement> Read(KeyEntry entry, byte[] from, byte[]? to)
+    {
+        if (IsOneRecord(from, to) && !IsOther(from) && entry.Elements is { } elements && elements.Knows(from))
+        {
+            // Repair reads thousands of tombstones in one lock hold, and a walk costs several times as much.
+            return elements.Get(from) is { IsEmpty: false } state ? [new StoredElement(from, state)] : [];
+        }
+
+        return [.. From(entry, from, to).TakeWhile(record => IsBefore(record.Suffix, to))];
+    }
 
     /// <summary>The elements of a collection, which must not change meanwhile. A given range stands in for the store.</summary>
     public IEnumerable<StoredElement> ElementsOf(KeyEntry entry, StoredRange? rows = null) => ElementsIn(entry, entry.Elements!, [], to: null, rows);
