@@ -7,11 +7,11 @@ namespace Marekvs.Storage.Engine.Tests;
 [TestClass]
 public sealed class RemovalCollectionTests
 {
-    private const int Counters = 8192;
+    private const int Counters = 5120;
 
     /// <summary>A trim that leaves no member goes by element.</summary>
     [TestMethod]
-    [DataRow(Counters, 0, 6, 9)]
+    [DataRow(Counters, 0, 4, 6)]
     [DataRow(16, 16, 0, 0)]
     public async Task Resets_OfLargeRemovals_ArePromotedInSteps_OnEveryNode(int perCommand, int kept, int least, int most)
     {

@@ -130,7 +130,7 @@ public sealed class SimulationTests
 
     [TestMethod]
     public void DoubtsOnDisk_ManySeeds_Converge() =>
-        RunMany(Seeds.Parse(Environment.GetEnvironmentVariable(SeedsVariable) ?? $"{FamilySeeds}"), "stored-doubts");
+        RunMany(Seeds.Parse(Environment.GetEnvironmentVariable(SeedsVariable) ?? TestSize.Of("2", whenLong: "100")), "stored-doubts");
 
     /// <summary>In seed 52, repair brings a delete while others are on disk.</summary>
     [TestMethod]

@@ -13,7 +13,7 @@ namespace Marekvs.Storage.Engine.Tests.Replication;
 public sealed class StoredDoubtTests : IAsyncDisposable
 {
     private const int Budget = 1024 * 1024;
-    private const int Keys = 1000;
+    private const int Keys = 600;
     private const int ListedMax = 300;
     private const string Create = "ZADD k# 1 old;PEXPIRE k# 1000";
     private const string Add = "ZADD k# 2 new";

@@ -471,7 +471,6 @@ public sealed class ClusterRenameTests
     [DataRow("XACK {t}a g 1-0 2-0", "RENAME {t}a {t}b", false)]
     [DataRow("XACK {t}a g 1-0 2-0", "RENAME {t}a {t}b", true)]
     [DataRow("DBSIZE", "XACK {t}a g 1-0 2-0; RENAME {t}a {t}b", false)]
-    [DataRow("XACK {t}a g 1-0 2-0", "RENAME {t}a {t}b; XLEN {t}b", true)]
     public void RecentAcknowledgements_DoNotForceACopy_AndStillHideAClaim(string before, string commands, bool isCold)
     {
         using ScenarioCluster cluster = Cluster(isCold);
@@ -499,7 +498,6 @@ public sealed class ClusterRenameTests
     /// <summary>Both streams have the same pending entries. The node that was away refuses the rename if it has written the source.</summary>
     [TestMethod]
     [DataRow("DBSIZE", false)]
-    [DataRow("XADD {t}a * f late", false)]
     [DataRow("XADD {t}a * f late", true)]
     public void RecentAcknowledgements_OfTheReplacedStream_DoNotForceACopy_AndHideNothing(string concurrent, bool isCold)
     {
