@@ -157,12 +157,14 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         var watches = new PartitionWatches();
         StreamCursors cursors = _remembered.Cursors;
         _sweeper = new TombstoneSweeper(_data, _context, _reader, _tombstones, _changes);
+        var deadlines = new PassedDeadlines(_data, _context, _reader);
+        _data.Doubts.Hide = entry => deadlines.HideAgain(entry, new CallEffects(_data, _tombstones));
         bool hasPeers = cursors.Nodes.Length > 0;
         _data.Resets.MayStore = partition => (options.Cluster.HasAnswered ? !options.Cluster.IsAlone : hasPeers) && presence.IsHeldOrMoving(partition);
         _data.Resets.ObsoleteThrough = _context.ResetsObsoleteThrough;
         _journalReader = new JournalReader(_context, journal, _remembered.Starts, _waits.Backlog, hasPeers, prefetches: !options.RunsInline);
         var overtaken = new OvertakenStreams(_context.Applied);
-        var gate = new DigestGate(_data, _context);
+        var gate = new DigestGate(_data, _context, new RenamedTombstones(_data, _tombstones));
         var appliers = new Pool<EntryApplier>(() => new EntryApplier(
             _data, _context, locks, journal, _reader, _tombstones, _changes, watches, _waits.Memory, applyLock, gate, logger));
         void checkpoint() => _rounds!.RunAsync(flush: false, CancellationToken.None).GetAwaiter().GetResult();
@@ -216,6 +218,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         _upkeep = new Upkeep(
             _data, _context, journal, _rounds, tasks, new QuietCollection(_data, journal, _rounds, options.Process, time), options.RunsInline,
             logger);
+        _data.Promotion.CollectYoung = options is { BackgroundWork: true, RunsInline: false } ? RemovalCollection.CollectOnPool : null;
         _sync = options.Sync;
         _syncer = new JournalSyncer(journal, SyncInterval);
     }
