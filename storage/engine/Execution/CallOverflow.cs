@@ -7,7 +7,8 @@ namespace Marekvs.Storage.Engine.Execution;
 /// because a script may go on to use more of their keys.</param>
 internal sealed record CallOverflow(ushort[] LockedPartitions)
 {
-    /// <summary>Whether it needs no lock, or has one that suffices. That lock then lasts until it is released.</summary>
-    public bool TryKeep(Fence? held) => LockedPartitions is [] ||
-        (held is { Kind: FenceKind.Exclusive, IsDecided: true, Keys: null } && !LockedPartitions.Except(held.Partitions).Any() && held.TryKeep());
+    public bool TakesLock => LockedPartitions.Length > 0;
+
+    public bool IsCoveredBy(Fence? held) =>
+        held is { Kind: FenceKind.Exclusive, IsDecided: true, Keys: null } && !LockedPartitions.Except(held.Partitions).Any();
 }

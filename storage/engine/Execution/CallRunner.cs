@@ -567,7 +567,7 @@ internal sealed class CallRunner(
     {
         ticket.ReleaseSupplies();
         ticket.Park();
-        if (ticket.Overflow!.TryKeep(ticket.Peers?.Fence))
+        if (!ticket.Overflow!.TakesLock || ticket.Overflow.IsCoveredBy(ticket.Peers?.Fence))
         {
             (ticket.WantsSlices, ticket.Slicing, ticket.Seed, ticket.TakesLong) = (true, Slicing.None, (ulong)call.Random.Next(), true);
             ticket.Resume();

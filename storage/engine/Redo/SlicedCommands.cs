@@ -129,6 +129,16 @@ internal sealed class SlicedCommands : IAsyncDisposable
 
     private ExecuteOutcome Start(CommandSpec command, KeptArguments args, Reservation reservation, ISession session, RespWriter writer, CallTicket ticket)
     {
+        bool takesLock = ticket.Overflow is { TakesLock: true };
+        if (takesLock && !ticket.Peers!.Fence!.TryKeep())
+        {
+            // Its next run is refused, as for any lock that has timed out.
+            ticket.WantsSlices = false;
+            ticket.Park();
+            ticket.Resume();
+            return ExecuteOutcome.Parked;
+        }
+
         if (_services.Data.Reservations.TryAdd(reservation) is { } conflict)
         {
             ticket.WantsSlices = false;
@@ -137,7 +147,7 @@ internal sealed class SlicedCommands : IAsyncDisposable
 
         _services.Journal.Room.ReleaseBallastIfShort();
         var running = new SlicedCommand(_services, reservation, ticket);
-        reservation.Lock = ticket.Overflow is { LockedPartitions: not [] } ? ticket.Peers!.DetachLock() : null;
+        reservation.Lock = takesLock ? ticket.Peers!.DetachLock() : null;
         (ticket.Sliced, ticket.Overflow) = (running, null);
         ticket.ReleaseResources();
         var request = new SlicedRequest(

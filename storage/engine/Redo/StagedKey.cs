@@ -73,7 +73,7 @@ internal sealed class StagedKey : KeyLayer
         byte[] wanted = from.IsEmpty ? [(byte)(kind.Tag + (reverse ? 1 : 0))] : [.. _area.SuffixOf(kind, from)];
         byte[] start = gap.Skip(wanted);
 
-        // An empty name would stand for the end of the key.
+        // The layer below would take an empty name for the beginning of the walk.
         start = start != wanted && ElementSuffix.NameIn(kind, start).IsEmpty ? wanted : start;
         ElementCursor below = IsReplaced ? NoElements.Cursor : Below.Scan(kind, start == wanted ? from : ElementSuffix.NameIn(kind, start), reverse);
         long version = _version;
@@ -90,7 +90,8 @@ internal sealed class StagedKey : KeyLayer
     }
 
     public override ElementCursor ScanFrom(RecordKind kind, ulong position) => position > uint.MaxValue ? NoElements.Cursor
-        : new StagedCursor(kind, IsReplaced ? NoElements.Cursor : Below.ScanFrom(kind, position), Walk(kind, ElementSuffix.At(kind, (uint)position), reverse: false), reverse: false);
+        : new StagedCursor(
+            kind, IsReplaced ? NoElements.Cursor : Below.ScanFrom(kind, position), Walk(kind, ElementSuffix.At(kind, (uint)position), reverse: false), reverse: false);
 
     public override ElementCursor ScanAt(RecordKind kind, long index)
     {
@@ -108,8 +109,9 @@ internal sealed class StagedKey : KeyLayer
         if (kind.Order != ElementOrder.ByHash && after < Math.Min(index, _rows.Count))
         {
             ElementCursor back = Scan(kind, default, reverse: true);
-            while (back.MoveNext() && after-- > 0)
+            for (long step = 0; step <= after; step++)
             {
+                back.MoveNext();
             }
 
             return Scan(kind, back.Element, reverse: false);
