@@ -52,7 +52,7 @@ public sealed class SiblingMemoryTests
         Assert.IsLessThan(2 * Budget, peak);
     }
 
-    /// <summary>Neither the collection's average nor the elements that were loaded first tell of the large ones.</summary>
+    /// <summary>Neither the collection's average size nor the first elements loaded indicate that large ones exist.</summary>
     [TestMethod]
     [DataRow("HSET", " 2", 0, "EXPIRE k 1000")]
     [DataRow("HDEL", "", 520 + Fields, "PERSIST k")]
