@@ -42,6 +42,9 @@ internal sealed class DirectReads(EngineCall call, KeyspaceData data, ColdReader
 
     public void End() => (_cache, _writeAllowance) = (null, long.MaxValue);
 
+    /// <summary>A limit on loads holds only for the command that has set it. One that cannot run in slices would never get its data.</summary>
+    public void BeginCommand() => _writeAllowance = long.MaxValue;
+
     /// <summary>Decides how a call gets what it has missed.</summary>
     /// <returns>True if it reads directly from now on, and can be retried at once.</returns>
     public bool TryStart(CallSupplies supplies)

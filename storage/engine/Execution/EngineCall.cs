@@ -384,6 +384,7 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
         }
 
         _isFirstStep = false;
+        Direct.BeginCommand();
         _began = _kept = Save();
         _depth++;
         int resting = Keys.Blocks.Count;
@@ -519,7 +520,7 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
             Needs.Clear();
             Reservations.WantsSlices = true;
         }
-        else if (Needs.IsOfStore && MayOverflow)
+        else if (Needs.IsOfStore && MayOverflow && !MayRunInSlices)
         {
             Direct.LimitLoads(_effects.Limit);
         }

@@ -116,16 +116,19 @@ public sealed class RepeatedKeyTests
     }
 
     [TestMethod]
-    public async Task CounterResets_WhoseRowsExceedTheHeap_AreRefusedInATransaction_AndOtherwiseSliced()
+    [DataRow(false)]
+    [DataRow(true)]
+    public async Task CounterResets_WhoseRowsExceedTheHeap_AreSliced(bool isInTransaction)
     {
         await using var sites = new Sites(1, new RunnerSettings(MemoryMax: 1 << 20) { HeapBytes = 4 << 20 });
         string[] fields = [.. Enumerable.Range(0, 1500).Select(static field => $"{field}")];
         Array.ForEach(fields, field => sites.A.Run($"HINCRBY {Key} {field} 1"));
+        long entries = sites.A.Keyspace.Statistics.JournalEntries;
 
-        Assert.ThrowsExactly<InsufficientMemoryException>(() => sites.A.Connection.RunTransaction([["HDEL", Key, .. fields]]));
-        Assert.AreEqual(":1500\r\n", sites.A.Run($"HLEN {Key}"));
+        string reply = isInTransaction ? sites.A.Connection.RunTransaction([["HDEL", Key, .. fields]]) : sites.A.Run($"HDEL {Key} {string.Join(' ', fields)}");
 
-        Assert.AreEqual(":1500\r\n", sites.A.Run($"HDEL {Key} {string.Join(' ', fields)}"));
+        Assert.AreEqual(isInTransaction ? "*1\r\n:1500\r\n" : ":1500\r\n", reply);
+        Assert.IsGreaterThan(entries + 5, sites.A.Keyspace.Statistics.JournalEntries);
         Assert.AreEqual(":0\r\n", sites.A.Run($"HLEN {Key}"));
     }
 
