@@ -12,7 +12,7 @@ public sealed class ScratchTreeTests
     public void RandomPuts_MatchASortedDictionary(int seed, int prefix, int puts)
     {
         var random = new Random(seed);
-        var tree = new ScratchTree(new ScratchNodes(32 * 1024, static () => new MemoryStream()));
+        var tree = new ScratchTree(new ScratchNodes(32 * 1024, static () => new MemoryStream()), static value => value.Length);
         SortedDictionary<string, string> model = new(StringComparer.Ordinal);
         byte[] draw() => [.. new byte[prefix], .. random.GetItems<byte>([0, 1, 7, 255], random.Next(8))];
         for (int i = 0; i < puts; i++)
@@ -27,10 +27,14 @@ public sealed class ScratchTreeTests
             {
                 CollectionAssert.AreEqual(model.Keys.Where(one => string.CompareOrdinal(one, start) >= 0).ToArray(), KeysOf(tree.Walk(from, reverse: false)));
                 CollectionAssert.AreEqual(model.Keys.Where(one => string.CompareOrdinal(one, start) <= 0).Reverse().ToArray(), KeysOf(tree.Walk(from, reverse: true)));
+                KeyValuePair<string, string>[] before = [.. model.Where(one => string.CompareOrdinal(one.Key, start) < 0)];
+                long weight = before.Sum(static one => one.Value.Length / 2), sum = 0;
+                Assert.AreEqual(weight, tree.WeightBefore(from));
+                Assert.AreEqual(
+                    model.TakeWhile(one => (sum += one.Value.Length / 2) - (one.Value.Length / 2) <= weight).Last().Key,
+                    Convert.ToHexString(tree.FindLast((_, weightBefore) => weightBefore <= weight)!.Value.Key.Span));
             }
         }
-
-        Assert.AreEqual(model.Count, tree.Count);
     }
 
     [TestMethod]

@@ -52,6 +52,7 @@ public sealed class StagedTransactionTests
             "(SADD (s|t)|SREM (s|t)|RPUSH l|LPUSH l|LREM l 0|ZREM z|HDEL h) (%|7|150)", "(ZADD z|ZINCRBY z|HSET h|HINCRBY h) (%|7) (%|7|150)", "HEXPIRE h #0 FIELDS 1 (7|%)",
             "(SUNIONSTORE|SINTERSTORE|SDIFFSTORE) (s|t|d) (s|t) (s|t|d)", "ZUNIONSTORE (z|d) 2 z (s|d)", "ZRANGESTORE (z|d) z 3 -3", "SORT (l|s) STORE (l|d)",
             "(LTRIM l|ZREMRANGEBYRANK z) (20 -2|3 40)", "(LRANGE l|ZRANGE z|ZREVRANGE z|ZRANGE d) (% %|-3 -1)", "(ZRANK z|LINDEX l|LPOS l|HGET h) (%|7|150)", "LSET l % #",
+            "(ZREMRANGEBYRANK z|LTRIM l|ZRANGE z|ZREVRANGE z) (#0 2#0|1#0 1#9|-2#0 -1#)", "(LPOP l|RPOP l|ZPOPMIN z|ZPOPMAX z) (1|1#0)", "HINCRBY h 7 1", "HPERSIST h FIELDS 1 7",
             "(COPY|RENAME) (s|l|z|h|x) d", "(EXPIRE (s|l|z|h|x|d) (#00|5000)|PERSIST (s|l|z))", "(XTRIM x MAXLEN (#|100) (|DELREF)|XADD x * f v|XRANGE x - + COUNT 2|XACK x g 1-%)",
         ], "TYPE"),
     };
@@ -59,7 +60,7 @@ public sealed class StagedTransactionTests
     public static IEnumerable<(string Family, int Seed, bool IsInCluster)> Runs =>
         from family in Families.Keys.Concat(["core", "streams", "arrays"])
         from seed in Enumerable.Range(1, TestSize.Of(2, whenLong: 80))
-        select (family, seed, seed % 2 == 0 && family is not ("streams" or "sketches"));
+        select (family, seed, seed % 2 == 0 && family != "streams");
 
     [TestMethod]
     [DynamicData(nameof(Runs))]
@@ -151,6 +152,7 @@ public sealed class StagedTransactionTests
     [DataRow("SADD k m#; EXPIRE k 50", "SADD k new")]
     [DataRow("SADD k m#", "SREM k m1; EXPIRE k 50")]
     [DataRow("HSET k f# v; HEXPIRE k 50 FIELDS 1 f#", "HPERSIST k FIELDS 1 f1; HEXPIRE k 90 FIELDS 1 f2")]
+    [DataRow("HINCRBY k f# 5; HEXPIRE k 50 FIELDS 1 f#", "HINCRBY k f1 1; HINCRBY k f2 1; HEXPIRE k 90 FIELDS 2 f2 f3")]
     public async Task Deadline_ThatPassesBetweenSlices_ActsAfterTheTransaction(string fill, string commands)
     {
         await using KeyspaceRunner plain = Open(new RunnerSettings());
@@ -234,18 +236,20 @@ public sealed class StagedTransactionTests
         Fill(node, "HSET h f v; HPEXPIRE h 10 FIELDS 1 f", 1);
         string dump = node.Run("DUMP h").Split("\r\n", 2)[1][..^2];
         node.Advance(10);
-        Assert.EndsWith("+OK\r\n:0\r\n", node.Connection.RunTransaction([["SLICES", "none"], ["RESTORE", "k", "0", dump], ["EXISTS", "k"]]));
+        Assert.AreEqual("*3\r\n:1\r\n+OK\r\n:0\r\n", node.Connection.RunTransaction([["SLICES", "none"], ["RESTORE", "k", "0", dump], ["EXISTS", "k"]]));
     }
 
-    /// <summary>A loop whose time would be quadratic in slices runs in memory.</summary>
     [TestMethod]
-    [DataRow("RPUSH k #", "'LPOP', 'k'", 1)]
-    [DataRow("RPUSH k #", "'RPOPLPUSH', 'k', 'k'", 1)]
-    [DataRow("ZADD k # m#", "'ZPOPMAX', 'k'", 1)]
-    [DataRow("ZADD k # m#", "'ZREMRANGEBYSCORE', 'k', '-inf', i", 1)]
-    [DataRow("RPUSH k #", "'LINDEX', 'k', -redis.call('RPUSH', 'k', i) / (i + 4000)", 1)]
-    [DataRow("ZADD k # m#", "'ZRANK', 'k', redis.call('ZADD', 'k', i, 'n' .. i) and 'n' .. i", 0)]
-    public async Task Loop_OverOneKey_TakesLinearTime(string fill, string call, int isSliced)
+    [DataRow("RPUSH k #", "'LPOP', 'k'")]
+    [DataRow("RPUSH k #", "'RPOPLPUSH', 'k', 'k'")]
+    [DataRow("ZADD k # m#", "'ZPOPMAX', 'k'")]
+    [DataRow("ZADD k # m#", "'ZREMRANGEBYSCORE', 'k', '-inf', i")]
+    [DataRow("RPUSH k #", "'LINDEX', 'k', -redis.call('RPUSH', 'k', i) / (i + 4000)")]
+    [DataRow("ZADD k # m#", "'ZRANK', 'k', redis.call('ZADD', 'k', i, 'n' .. i) and 'n' .. i")]
+    [DataRow("ZADD k # m#", "'ZREMRANGEBYRANK', 'k', math.floor((4000 - i) / 2), math.floor((4000 - i) / 2)")]
+    [DataRow("ZADD k # m#", "'ZREM', 'k', redis.call('ZRANGEBYSCORE', 'k', i % 2 * 2000, 4000, 'LIMIT', 0, 1)[1]")]
+    [DataRow("ZADD k # m#", "'ZREM', 'k', redis.call('ZREVRANGEBYSCORE', 'k', 4000 - i % 2 * 2000, 0, 'LIMIT', 0, 1)[1]")]
+    public async Task Loop_OverOneKey_RunsInSlices(string fill, string call)
     {
         await using KeyspaceRunner plain = Open(new RunnerSettings());
         await using KeyspaceRunner node = Open(Small with { MemoryMax = 64 * 1024 * 1024, ResidentElementsMax = 100_000 });
@@ -255,8 +259,87 @@ public sealed class StagedTransactionTests
 
         string expected = plain.Connection.RunArguments(loop);
 
-        Assert.AreEqual($"*2\r\n:{isSliced}\r\n{expected}", node.Connection.RunTransaction([["SLICES", "none"], loop]));
+        Assert.AreEqual($"*2\r\n:1\r\n{expected}", node.Connection.RunTransaction([["SLICES", "none"], loop]));
         AssertSameData(plain, node);
+    }
+
+    [TestMethod]
+    public async Task RandomPops_TakeEachMemberOnce()
+    {
+        await using KeyspaceRunner node = Open(Small with { MemoryMax = 64 * 1024 * 1024, ResidentElementsMax = 100_000 });
+        Fill(node, "SADD k #", 4000);
+        const string Loop = "redis.call('SADD', 'k', '') for i = 1, 500 do redis.call('SADD', 'k', 'n' .. i) end " +
+            "for i = 1, 4400 do redis.call('SADD', 'taken', redis.call('SPOP', 'k')) end";
+
+        Assert.StartsWith("*2\r\n:1\r\n", node.Connection.RunTransaction([["SLICES", "none"], ["EVAL", Loop, "0"]]));
+
+        Assert.AreEqual(":101\r\n:4400\r\n:0\r\n", node.Run("SCARD k") + node.Run("SCARD taken") + node.Run("SINTERCARD 2 k taken"));
+    }
+
+    [TestMethod]
+    [DataRow(false)]
+    [DataRow(true)]
+    public async Task Listings_ShowTheKeysOfTheTransaction(bool areOnDisk)
+    {
+        await using KeyspaceRunner node = Open(Small);
+        Fill(node, "SET k# v", 700);
+        await (areOnDisk ? node.Keyspace.ReloadAsync() : Task.CompletedTask);
+        const string Script = """
+            redis.call('DEL', 'k1', 'k2') redis.call('SADD', 'k2', 'x') redis.call('SADD', 'k', 'x')
+            redis.call('SET', 'other', 'v') redis.call('MOVE', 'other', 1)
+            local seen, cursor = {}, '0'
+            repeat
+                local page = redis.call('SCAN', cursor, 'TYPE', 'set')
+                cursor = page[1]
+                for _, name in ipairs(page[2]) do seen[#seen + 1] = name end
+            until cursor == '0'
+            local all = redis.call('KEYS', '*')
+            seen[#seen + 1] = #all .. '=' .. redis.call('DBSIZE')
+            for _, name in ipairs(all) do redis.call('DEL', name == 'k7' and 'none' or name) end
+            seen[#seen + 1] = redis.call('RANDOMKEY')
+            redis.call('RENAME', 'k7', 'last')
+            return table.concat(seen, ' ') .. ' ' .. redis.call('RANDOMKEY') .. ' ' .. redis.call('DBSIZE')
+            """;
+
+        string reply = node.Connection.RunTransaction([["SLICES", "none"], ["EVAL", Script, "0"]]);
+
+        Assert.AreEqual($"*2\r\n:1\r\n{Resp.Bulk("k2 k 700=700 k7 last 1")}", reply);
+    }
+
+    [TestMethod]
+    public async Task KeyCount_DoesNotChangeDuringATransaction()
+    {
+        await using KeyspaceRunner node = Open(Small);
+        const string Script = "redis.call('SLICES', 'none') local n = redis.call('DBSIZE') for i = 1, 200 do redis.call('INCR', 'n') end " +
+            "return redis.call('DBSIZE') - n";
+        node.Run("SET n 0");
+        (KeyspaceConnection counter, KeyspaceConnection writer) = (node.Connect(), node.Connect());
+
+        var counting = Task.Run(async () =>
+        {
+            for (int i = 0; i < 20; i++)
+            {
+                Assert.AreEqual(":0\r\n", await counter.StartArguments(["EVAL", Script, "0"]));
+            }
+        });
+        for (int i = 0; !counting.IsCompleted; i++)
+        {
+            await writer.StartArguments(i % 2 == 0 ? ["SET", "k", "v"] : ["DEL", "k"]);
+        }
+
+        await counting;
+    }
+
+    [TestMethod]
+    public async Task IdleTime_OfAWrittenKey_IsZero()
+    {
+        await using KeyspaceRunner node = Open(Small);
+        Fill(node, "SET old v; SET written v", 1);
+        node.Advance(5000);
+
+        string reply = node.Connection.RunTransaction(Split("SLICES none; APPEND written x; SET new v; OBJECT IDLETIME old; OBJECT IDLETIME written; OBJECT IDLETIME new"));
+
+        Assert.AreEqual("*6\r\n:1\r\n:2\r\n+OK\r\n:5\r\n:0\r\n:0\r\n", reply);
     }
 
     [TestMethod]
@@ -273,7 +356,6 @@ public sealed class StagedTransactionTests
     }
 
     [TestMethod]
-    [DataRow("KEYS *", "")]
     [DataRow("TS.ADD series 1 1", "")]
     [DataRow("GET n", "archive")]
     [DataRow("GET n", "replica")]
@@ -412,7 +494,10 @@ public sealed class StagedTransactionTests
 
         public string Name => "slices";
 
-        public void Register(IModuleRegistry registry) => registry.AddCommands("slices", new CommandSpec("SLICES", 2, CommandFlags.Write, KeySpec.One, Run));
+        public void Register(IModuleRegistry registry) => registry.AddCommands(
+            "slices",
+            new CommandSpec("SLICES", 2, CommandFlags.Write, KeySpec.One, Run),
+            new CommandSpec("DBSIZE", 1, CommandFlags.ReadOnly, KeySpec.None, static (in call) => Reply.Integer(call.Keyspace.CountClusterKeys(call.Database))));
 
         private Reply Run(in CommandCall call) => call.Keyspace.TryRunInSlices() ? Reply.None
             : !call.Keyspace.IsSliced && call.Args[1].StartsWith("overflow"u8) && _overflowed.Add(Encoding.ASCII.GetString(call.Args[1]))

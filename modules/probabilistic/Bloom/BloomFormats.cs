@@ -23,7 +23,7 @@ internal static class BloomFormats
 
     public static KeyType Type { get; } = new(Name, order: 90, isSingle: false, static _ => "raw", BloomFilter.Pages, BloomFilter.Parts)
     {
-        Staging = Staging.Standalone,
+        Staging = Staging.Anywhere,
         Rdb = RdbForm.OfModule(new RdbModuleType(Name, version: 4), Save, Load).Unless(FindObstacle),
         Propagate = Propagate,
     };

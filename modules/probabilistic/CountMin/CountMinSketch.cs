@@ -24,7 +24,7 @@ internal sealed class CountMinSketch(List<CountMinPart> parts)
 
     public static KeyType Type { get; } = new(Name, order: 92, isSingle: false, static _ => "raw", Pages, Parts)
     {
-        Staging = Staging.Standalone,
+        Staging = Staging.Anywhere,
         Rdb = RdbForm.OfModule(new RdbModuleType(Name, version: 0), Save, Load).Unless(static (key, _) => Open(key) switch
         {
             { Exists: false } => "the sketch has not arrived completely",

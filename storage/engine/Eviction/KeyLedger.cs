@@ -123,8 +123,8 @@ internal sealed class KeyLedger(UsageMarks marks, GrowthAllowance allowance, Key
     }
 
     /// <summary>How often a key is used; null where that is not counted.</summary>
-    public int? FrequencyOf(KeyEntry entry) => Marks.Order != EvictionOrder.LeastFrequentlyUsed ? null
-        : RowOf(entry) is { IsEmpty: false } row ? Marks.FrequencyIn(row.Mark)
+    public int? FrequencyOf(KeyEntry? entry) => Marks.Order != EvictionOrder.LeastFrequentlyUsed ? null
+        : entry is not null && RowOf(entry) is { IsEmpty: false } row ? Marks.FrequencyIn(row.Mark)
         : UsageMarks.FirstFrequency;
 
     public void Remove(ushort partition, ulong hash) => this[partition].Remove(hash);

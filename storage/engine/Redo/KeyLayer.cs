@@ -59,12 +59,16 @@ internal sealed class LiveKey : KeyLayer
 
     public bool HasElementDeadlines => Type?.ElementsExpired is not null && _call.HasElementDeadlines(Key);
 
+    /// <summary>A record to which the transaction has added nothing yet.</summary>
+    public static StagedRecord RecordOf(in ElementValue value) =>
+        new(value.Payload.ToArray(), value.HasCounter ? value.CounterWorth : null, value.Deadline, value.Dot, Added: default(CounterSum));
+
     public override long Count(KeyType type) => Key.Count(type);
 
     public override long CountOf(RecordKind kind) => Key.CountOf(kind);
 
     public override StagedRecord? Find(RecordKind kind, ReadOnlySpan<byte> element) =>
-        Key.TryGet(kind, element, out ElementValue value) ? StagedRecord.Of(value) with { Added = default(CounterSum) } : null;
+        Key.TryGet(kind, element, out ElementValue value) ? RecordOf(value) : null;
 
     public override IReadOnlyList<CellDot> DotsOf(RecordKind kind, ReadOnlySpan<byte> element) => Key.DotsOf(kind, element);
 

@@ -22,24 +22,24 @@ internal sealed class ScratchNodes(long bytesMax, Func<Stream> createFile)
         return bytes;
     }
 
-    public long Add(byte[] node)
+    public long Add(ScratchNode node)
     {
         Store(++_lastId, node);
         return _lastId;
     }
 
-    /// <returns>An array that never changes.</returns>
-    public byte[] Load(long id)
+    /// <remarks>Whoever changes the node has to store it again.</remarks>
+    public ScratchNode Load(long id)
     {
         if (!_young.TryGetValue(id, out Node node))
         {
             Cache(id, node = _old.TryGetValue(id, out node) ? node : new Node(_file!.Find(Encode(id))!, IsDirty: false));
         }
 
-        return node.Bytes;
+        return new ScratchNode(node.Bytes);
     }
 
-    public void Store(long id, byte[] node) => Cache(id, new Node(node, IsDirty: true));
+    public void Store(long id, ScratchNode node) => Cache(id, new Node(node.Bytes, IsDirty: true));
 
     /// <summary>Drops a node from memory. Its space in the file is not reused.</summary>
     public void Forget(long id)

@@ -1,45 +1,38 @@
 using System.Buffers.Binary;
-using Marekvs.Abstractions.Crdt;
 
 namespace Marekvs.Storage.Engine.Redo;
 
-/// <summary>
-/// An ordered map of byte strings that may exceed memory: a B+ tree without deletes.
-/// <code>
-/// node    1 for a leaf, else 0 | entries
-/// entry   klen varint | key | vlen varint | value; in an inner node the ID of the child whose keys begin there
-/// </code>
-/// </summary>
-internal sealed class ScratchTree(ScratchNodes nodes)
+/// <summary>An ordered map of byte strings that may exceed memory: a B+ tree without deletes, which also sums the weights of its entries.</summary>
+/// <remarks>An inner node's value is the ID (i64) of the child whose keys begin there, and that child's weight (i64). It is changed in
+/// place. A leaf never changes, because walks hold it.</remarks>
+/// <param name="nodes">Holds the tree.</param>
+/// <param name="weigh">The weight of a value; without it, all are 0.</param>
+internal sealed class ScratchTree(ScratchNodes nodes, Func<ReadOnlySpan<byte>, int>? weigh = null)
 {
     /// <summary>About the memory of a walk.</summary>
     public const int WalkBytes = 4 * NodeBytes;
 
     private const int NodeBytes = 2048;
-    private const byte Inner = 0;
-    private const byte Leaf = 1;
 
-    private long _root = nodes.Add([Leaf]);
-
-    /// <summary>The number of keys.</summary>
-    public long Count { get; private set; }
+    private long _root = nodes.Add(ScratchNode.Empty(isLeaf: true));
 
     public ReadOnlyMemory<byte>? Find(ReadOnlySpan<byte> key)
     {
-        byte[] node = nodes.Load(_root);
-        while (node[0] == Inner)
+        ScratchNode node = nodes.Load(_root);
+        while (!node.IsLeaf)
         {
-            node = nodes.Load(LastUpTo(node, key)!.Value.Child);
+            node = ChildOf(node, node.CountBefore(key, orEqual: true) - 1);
         }
 
-        return LastUpTo(node, key) is { } entry && entry.Key.Span.SequenceEqual(key) ? entry.Value : (ReadOnlyMemory<byte>?)null;
+        int index = node.CountBefore(key, orEqual: false);
+        return HasAt(node, index, key) ? node.ValueAt(index) : (ReadOnlyMemory<byte>?)null;
     }
 
     public void Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {
-        if (Insert(_root, key, value) is { } sibling)
+        if (Insert(_root, key, value, out _) is var (separator, sibling))
         {
-            _root = nodes.Add([Inner, .. Encode([], ScratchNodes.Encode(_root)), .. sibling]);
+            _root = nodes.Add(ScratchNode.Empty(isLeaf: false).With(0, 0, [], LinkTo(_root)).With(1, 1, separator, LinkTo(sibling)));
         }
     }
 
@@ -49,109 +42,144 @@ internal sealed class ScratchTree(ScratchNodes nodes)
         for ((byte[]? bound, bool isBefore) = (from, false); bound is not null; isBefore = reverse)
         {
             byte[] start = bound;
-            List<Entry> entries = EntriesOf(FindLeaf(start, isBefore, reverse, out bound));
-            entries.RemoveAll(entry => entry.Key.Span.SequenceCompareTo(start) is var order && (reverse ? order > 0 || (order == 0 && isBefore) : order < 0));
-            foreach (Entry entry in reverse ? Enumerable.Reverse(entries) : entries)
+            ScratchNode leaf = FindLeaf(start, isBefore, reverse, out bound);
+            int first = reverse ? leaf.CountBefore(start, orEqual: !isBefore) - 1 : leaf.CountBefore(start, orEqual: false);
+            for (int index = first; index >= 0 && index < leaf.Count; index += reverse ? -1 : 1)
             {
-                yield return entry;
+                yield return new Entry(leaf.KeyAt(index), leaf.ValueAt(index));
             }
+        }
+    }
+
+    /// <summary>The sum of the weights of the entries whose key is less than the given one.</summary>
+    public long WeightBefore(ReadOnlySpan<byte> key)
+    {
+        long weight = 0;
+        ScratchNode node = nodes.Load(_root);
+        while (!node.IsLeaf)
+        {
+            int index = node.CountBefore(key, orEqual: true) - 1;
+            weight += WeightOf(node, index);
+            node = ChildOf(node, index);
+        }
+
+        return weight + WeightOf(node, node.CountBefore(key, orEqual: false));
+    }
+
+    /// <summary>A binary search for the last entry that passes a test.</summary>
+    /// <param name="passes">Gets a key and its <see cref="WeightBefore"/>. It holds for all keys up to some point.</param>
+    public Entry? FindLast(Func<ReadOnlySpan<byte>, long, bool> passes)
+    {
+        long weight = 0;
+        for (ScratchNode node = nodes.Load(_root); ;)
+        {
+            (int low, int high) = (node.IsLeaf ? 0 : 1, node.Count);
+            while (low < high)
+            {
+                int middle = (low + high) / 2;
+                (low, high) = passes(FirstKeyOf(node, middle), weight + WeightOf(node, middle)) ? (middle + 1, high) : (low, middle);
+            }
+
+            if (node.IsLeaf)
+            {
+                return low == 0 ? null : new Entry(node.KeyAt(low - 1), node.ValueAt(low - 1));
+            }
+
+            (weight, node) = (weight + WeightOf(node, low - 1), ChildOf(node, low - 1));
         }
     }
 
     /// <summary>Frees the memory of a small tree at once. The nodes of a larger one age out of the cache.</summary>
     public void Forget() => nodes.Forget(_root);
 
-    private static Entry EntryAt(byte[] node, int start)
-    {
-        var reader = new RecordReader(node.AsSpan(start));
-        int keyLength = reader.ReadBytes(reader.ReadLength()).Length;
-        ReadOnlyMemory<byte> key = node.AsMemory(start + reader.Position - keyLength, keyLength);
-        int valueLength = reader.ReadLength();
-        return new Entry(key, node.AsMemory(start + reader.Position, valueLength), start, End: start + reader.Position + valueLength);
-    }
+    private static bool HasAt(ScratchNode leaf, int index, ReadOnlySpan<byte> key) => index < leaf.Count && leaf.KeyAt(index).Span.SequenceEqual(key);
 
-    private static List<Entry> EntriesOf(byte[] node)
+    private static long IdAt(ScratchNode inner, int index) => BinaryPrimitives.ReadInt64LittleEndian(inner.ValueAt(index).Span);
+
+    private ScratchNode ChildOf(ScratchNode inner, int index) => nodes.Load(IdAt(inner, index));
+
+    /// <summary>A separator is shortened, so it is no key of the map.</summary>
+    private ReadOnlySpan<byte> FirstKeyOf(ScratchNode node, int index) => node.IsLeaf ? node.KeyAt(index).Span : FirstKeyOf(ChildOf(node, index), 0);
+
+    private long WeightAt(ScratchNode node, int index) =>
+        node.IsLeaf ? weigh?.Invoke(node.ValueAt(index).Span) ?? 0 : BinaryPrimitives.ReadInt64LittleEndian(node.ValueAt(index).Span[sizeof(long)..]);
+
+    /// <summary>The weight of the first entries of a node.</summary>
+    private long WeightOf(ScratchNode node, int count)
     {
-        List<Entry> entries = [];
-        for (int at = 1; at < node.Length; at = entries[^1].End)
+        long weight = 0;
+        for (int index = 0; index < count; index++)
         {
-            entries.Add(EntryAt(node, at));
+            weight += WeightAt(node, index);
         }
 
-        return entries;
+        return weight;
     }
 
-    /// <summary>The last entry whose key is less than the given one, or equal to it.</summary>
-    private static Entry? LastUpTo(byte[] node, ReadOnlySpan<byte> key, bool isExclusive = false)
+    private byte[] LinkTo(long id)
     {
-        Entry? last = null;
-        for (int at = 1; at < node.Length && EntryAt(node, at) is var entry && entry.Key.Span.SequenceCompareTo(key) < (isExclusive ? 0 : 1); at = entry.End)
-        {
-            last = entry;
-        }
-
-        return last;
-    }
-
-    private static byte[] Encode(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
-    {
-        var entry = new RecordWriter(key.Length + value.Length + (2 * sizeof(long)));
-        entry.WriteLength(key.Length);
-        entry.WriteBytes(key);
-        entry.WriteLength(value.Length);
-        entry.WriteBytes(value);
-        return entry.ToArray();
+        ScratchNode child = nodes.Load(id);
+        return [.. ScratchNodes.Encode(id), .. ScratchNodes.Encode(WeightOf(child, child.Count))];
     }
 
     /// <summary>The leaf for a key, or for those just before it. Its bound is where the walk goes on, or null at the end of the tree.</summary>
-    private byte[] FindLeaf(ReadOnlySpan<byte> key, bool isBefore, bool reverse, out byte[]? bound)
+    private ScratchNode FindLeaf(ReadOnlySpan<byte> key, bool isBefore, bool reverse, out byte[]? bound)
     {
         bound = null;
-        byte[] node = nodes.Load(_root);
-        while (node[0] == Inner)
+        ScratchNode node = nodes.Load(_root);
+        while (!node.IsLeaf)
         {
-            Entry child = LastUpTo(node, key, isBefore)!.Value;
-            bound = reverse ? (child.Start > 1 ? child.Key.ToArray() : bound) : (child.End < node.Length ? EntryAt(node, child.End).Key.ToArray() : bound);
-            node = nodes.Load(child.Child);
+            int index = node.CountBefore(key, orEqual: !isBefore) - 1;
+            int edge = reverse ? index : index + 1;
+            bound = edge > 0 && edge < node.Count ? node.KeyAt(edge).ToArray() : bound;
+            node = ChildOf(node, index);
         }
 
         return node;
     }
 
-    /// <returns>The parent's entry for the new sibling, if the node was split.</returns>
-    private byte[]? Insert(long id, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
+    /// <returns>The new sibling, if the node was split.</returns>
+    private (byte[] Separator, long Id)? Insert(long id, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, out long addedWeight)
     {
-        byte[] node = nodes.Load(id);
-        Entry? before = LastUpTo(node, key);
-        if ((node[0] == Leaf ? Encode(key, value) : Insert(before!.Value.Child, key, value)) is not { } added)
+        ScratchNode node = nodes.Load(id);
+        if (node.IsLeaf)
         {
-            return null;
+            int at = node.CountBefore(key, orEqual: false);
+            bool replaces = HasAt(node, at, key);
+            addedWeight = (weigh?.Invoke(value) ?? 0) - (replaces ? WeightAt(node, at) : 0);
+            return Store(id, node.With(at, replaces ? at + 1 : at, key, value));
         }
 
-        bool replaces = node[0] == Leaf && before?.Key.Span.SequenceEqual(key) == true;
-        Count += node[0] == Leaf && !replaces ? 1 : 0;
-        int end = before?.End ?? 1;
-        return Store(id, [.. node.AsSpan(0, replaces ? before!.Value.Start : end), .. added, .. node.AsSpan(end)]);
+        int index = node.CountBefore(key, orEqual: true) - 1;
+        if (Insert(IdAt(node, index), key, value, out addedWeight) is var (separator, sibling))
+        {
+            LinkTo(IdAt(node, index)).CopyTo(node.ValueAt(index));
+            return Store(id, node.With(index + 1, index + 1, separator, LinkTo(sibling)));
+        }
+
+        if (addedWeight != 0)
+        {
+            BinaryPrimitives.WriteInt64LittleEndian(node.ValueAt(index).Span[sizeof(long)..], WeightAt(node, index) + addedWeight);
+            nodes.Store(id, node);
+        }
+
+        return null;
     }
 
-    private byte[]? Store(long id, byte[] node)
+    private (byte[] Separator, long Id)? Store(long id, ScratchNode node)
     {
         // An inner node keeps two children, however long their keys are.
-        if (node.Length <= NodeBytes || EntriesOf(node) is var entries && entries.Count < (node[0] == Leaf ? 2 : 4))
+        if (node.Bytes.Length <= NodeBytes || node.Count < (node.IsLeaf ? 2 : 4))
         {
             nodes.Store(id, node);
             return null;
         }
 
-        (Entry left, Entry right) = (entries[(entries.Count / 2) - 1], entries[entries.Count / 2]);
-        nodes.Store(id, node[..right.Start]);
-        long sibling = nodes.Add([node[0], .. node.AsSpan(right.Start)]);
-        ReadOnlySpan<byte> separator = right.Key.Span;
-        return Encode(node[0] == Leaf ? separator[..(separator.CommonPrefixLength(left.Key.Span) + 1)] : separator, ScratchNodes.Encode(sibling));
+        int middle = node.Count / 2;
+        nodes.Store(id, node.Part(0, middle));
+        ReadOnlySpan<byte> separator = node.KeyAt(middle).Span;
+        return ([.. node.IsLeaf ? separator[..(separator.CommonPrefixLength(node.KeyAt(middle - 1).Span) + 1)] : separator], nodes.Add(node.Part(middle, node.Count)));
     }
 
-    public readonly record struct Entry(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> Value, int Start, int End)
-    {
-        public long Child => BinaryPrimitives.ReadInt64LittleEndian(Value.Span);
-    }
+    public readonly record struct Entry(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> Value);
 }

@@ -20,6 +20,7 @@ internal sealed class SliceRunner
 {
     private readonly SliceServices _services;
     private readonly CommandSpec _read;
+    private readonly CommandSpec _readKeyspace;
     private readonly NodeSession _session = new();
     private readonly RespWriter _reply = new(capacity: 256);
     private (byte[] Key, SliceWork Work) _slice;
@@ -33,6 +34,11 @@ internal sealed class SliceRunner
 
         // Only a master's writes see keys that are past their deadline.
         _read = ticket.IsOfMaster ? _write : new CommandSpec("SLICE", 2, CommandFlags.None, KeySpec.One, Handle);
+        _readKeyspace = new CommandSpec("SLICE", 2, CommandFlags.ReadOnly | CommandFlags.WholeKeyspace, KeySpec.None, (in CommandCall call) =>
+        {
+            _slice.Work((EngineCall)call.Keyspace, default);
+            return Reply.None;
+        });
     }
 
     public CallTicket Ticket { get; }
@@ -56,18 +62,19 @@ internal sealed class SliceRunner
             return;
         }
 
-        _services.Closing.ThrowIfCancellationRequested();
-        while (!TryRun(_read, key, work, blocks: true))
-        {
-            (Action? load, Ticket.PendingLoad) = (Ticket.PendingLoad, null);
-            load?.Invoke();
-            WaitUntilReady();
-        }
+        RunBlocking(_read, key, work);
+    }
+
+    /// <summary>The same with all shards locked. The work gets no key.</summary>
+    public void ReadKeyspace(int database, SliceWork work)
+    {
+        _session.Database = database;
+        RunBlocking(_readKeyspace, key: [], work);
     }
 
     /// <summary>Adds a key to the reservation, and blocks while another command has it.</summary>
-    /// <param name="name">The key, as clients name it.</param>
-    public void Reserve(byte[] name)
+    /// <param name="name">The key, as clients name it; null for all keys.</param>
+    public void Reserve(byte[]? name)
     {
         while (_services.Data.Reservations.TryExtend(Ticket.Reservation!, name) is { } conflict)
         {
@@ -77,6 +84,17 @@ internal sealed class SliceRunner
             }
 
             conflict.Park(Ticket);
+            WaitUntilReady();
+        }
+    }
+
+    private void RunBlocking(CommandSpec command, byte[] key, SliceWork work)
+    {
+        _services.Closing.ThrowIfCancellationRequested();
+        while (!TryRun(command, key, work, blocks: true))
+        {
+            (Action? load, Ticket.PendingLoad) = (Ticket.PendingLoad, null);
+            load?.Invoke();
             WaitUntilReady();
         }
     }

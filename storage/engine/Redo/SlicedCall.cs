@@ -70,6 +70,10 @@ internal class SlicedCall(SliceServices services, SliceRunner slices, int[] spac
         Writes(key, kind, keepsDeadline: true).IncrementOnce(kind, element, last, amount);
     }
 
+    /// <summary>Gives an element a later deadline, and restores it if it expires before that is applied.</summary>
+    public void Extend(Key key, RecordKind kind, ReadOnlySpan<byte> element, in ElementValue value, long deadline) =>
+        Writes(key, kind).Extend(kind, element, value, deadline);
+
     /// <summary>Changes parts of the long value that a key has.</summary>
     public void Patch(Key key, RecordKind kind, IEnumerable<(int Offset, ReadOnlyMemory<byte> Bytes)> parts)
     {

@@ -96,7 +96,7 @@ internal sealed class SlicedElementCall(SliceServices services, SliceRunner slic
 
         if (deadline > old.Deadline)
         {
-            Writes(key, kind).Extend(kind, element, old, deadline);
+            Extend(key, kind, element, old, deadline);
         }
         else
         {

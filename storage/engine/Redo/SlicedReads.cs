@@ -74,8 +74,14 @@ internal abstract class SlicedReads(SliceServices services, SliceRunner slices, 
         slices.Reserve(StoredName.ForClients(stored).ToArray());
         if (!IsAlone)
         {
-            int count = _watches.Count;
-            slices.Read(stored, (call, live) => _watches.AddRange(_watches.Count == count && call.Watch(live) is { } watch ? [watch] : []));
+            KeyWatch? watch = null;
+            slices.Read(stored, (call, live) =>
+            {
+                if (watch is null && (watch = call.Watch(live)) is not null)
+                {
+                    _watches.Add(watch);
+                }
+            });
         }
 
         return OpenStored(stored);
@@ -91,7 +97,18 @@ internal abstract class SlicedReads(SliceServices services, SliceRunner slices, 
     /// <summary>The same for a key that is watched at another node.</summary>
     public bool ReserveAndFindChanged(ExpectedKey key) => Read(ReserveAndOpen(key.Name), static (call, live) => call.DigestOf(live)) != key.Digest;
 
-    public byte[] StoredNameOf(ReadOnlySpan<byte> name) => StoredName.Of(spaces[Database!.Value], name.ToArray());
+    public int SpaceOf(int database) => spaces[database];
+
+    public byte[] StoredNameOf(ReadOnlySpan<byte> name) => StoredName.Of(SpaceOf(Database!.Value), name.ToArray());
+
+    /// <summary>Reads with all shards locked. From then on all writers wait for the commit, so that no key appears or goes.</summary>
+    public T ReadKeyspace<T>(Func<EngineCall, T> read)
+    {
+        T result = default!;
+        slices.Reserve(name: null);
+        slices.ReadKeyspace(Database!.Value, (call, _) => result = read(call));
+        return result;
+    }
 
     public bool HasElementDeadlines(Key key) => Read(key, static (_, live) => EngineCall.Find(live)?.Elements?.CountOf(StorageKeys.ElementDeadlineTag) > 0);
 
@@ -146,6 +163,8 @@ internal abstract class SlicedReads(SliceServices services, SliceRunner slices, 
     public override long HeldBytes(Key key) => 2 * (Math.Min(Services.SliceBytes, MemoryBytes(key)) + HandleOf(key).AverageBytes);
 
     public override long IdleMilliseconds(Key key) => Read(key, static (call, live) => call.IdleMilliseconds(live));
+
+    public override int? FrequencyOf(Key key) => key.Exists ? Read(key, static (call, live) => call.FrequencyOf(live)) : Services.Data.Ledger?.FrequencyOf(entry: null);
 
     public override bool TryGet(Key key, RecordKind kind, ReadOnlySpan<byte> element, out ElementValue value)
     {

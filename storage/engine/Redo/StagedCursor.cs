@@ -4,11 +4,18 @@ using Marekvs.Storage.Engine.Resident;
 
 namespace Marekvs.Storage.Engine.Redo;
 
+/// <summary>A walk of the layer below, and the rows of a <see cref="StagedKey"/> from the same place on.</summary>
+internal readonly record struct StagedPlace(ElementCursor Below, IEnumerable<ScratchTree.Entry> Rows);
+
 /// <summary>Merges a walk of the layer below with the rows of a <see cref="StagedKey"/>, which replace or hide its elements.</summary>
-internal sealed class StagedCursor(RecordKind kind, ElementCursor below, IEnumerable<ScratchTree.Entry> staged, bool reverse) : ElementCursor
+internal sealed class StagedCursor(StagedKey key, RecordKind kind, StagedPlace start, bool reverse) : ElementCursor
 {
-    private readonly IEnumerator<ScratchTree.Entry> _rows = staged.GetEnumerator();
+    /// <summary>After so many removed elements, the next one is found by rank.</summary>
+    private const int SkippedRowsMax = 64;
+
     private readonly RecordWriter _suffixBelow = new(64);
+    private ElementCursor _below = start.Below;
+    private IEnumerator<ScratchTree.Entry> _rows = start.Rows.GetEnumerator();
     private StagedRecord? _record;
     private bool _hasBelow;
     private bool _hasRow;
@@ -20,9 +27,9 @@ internal sealed class StagedCursor(RecordKind kind, ElementCursor below, IEnumer
     /// <summary>Gets the first element, if removed ones precede it.</summary>
     public Action<ReadOnlySpan<byte>>? OnSkipped { get; init; }
 
-    public override ReadOnlySpan<byte> Element => _order > 0 ? below.Element : ElementSuffix.NameIn(kind, _rows.Current.Key.Span);
+    public override ReadOnlySpan<byte> Element => _order > 0 ? _below.Element : ElementSuffix.NameIn(kind, _rows.Current.Key.Span);
 
-    public override ElementValue Value => _order > 0 ? below.Value : _record!.Value.Value;
+    public override ElementValue Value => _order > 0 ? _below.Value : _record!.Value.Value;
 
     public override ulong Position => ElementSuffix.HashOf(Element);
 
@@ -31,10 +38,14 @@ internal sealed class StagedCursor(RecordKind kind, ElementCursor below, IEnumer
         int steps = 0;
         do
         {
-            steps++;
-            if (_order >= 0 && (_hasBelow = below.MoveNext()))
+            if (++steps % SkippedRowsMax == 0 && key.PlaceAfter(kind, Element, reverse) is { } place)
             {
-                ElementSuffix.Write(_suffixBelow, kind, below.Element);
+                (_below, _rows, _order) = (place.Below, place.Rows.GetEnumerator(), 0);
+            }
+
+            if (_order >= 0 && (_hasBelow = _below.MoveNext()))
+            {
+                ElementSuffix.Write(_suffixBelow, kind, _below.Element);
             }
 
             if (_order <= 0)

@@ -8,9 +8,13 @@ using Marekvs.Storage.Engine.Resident;
 namespace Marekvs.Storage.Engine.Redo;
 
 /// <summary>The writes of a command or transaction to one key, as a layer on what the key was before.</summary>
-/// <remarks>Its rows have the order of a real key's, and include the index entries. Ranks away from its ends take time in proportion to the rows.</remarks>
+/// <remarks>Its rows have the order of a real key's, and include the index entries. An element's rank is its rank in the layer below, plus
+/// the weights of the rows before it.</remarks>
 internal sealed class StagedKey : KeyLayer
 {
+    /// <summary>An element this close to an end is found by a walk, which needs no ranks of the layer below.</summary>
+    private const int WalkedRanksMax = 16;
+
     private readonly StagingArea _area;
     private Dictionary<RecordKind, long>? _added;
     private Dictionary<(RecordKind Kind, bool Reverse), StagedGap>? _gaps;
@@ -27,7 +31,7 @@ internal sealed class StagedKey : KeyLayer
 
     public KeyLayer Below { get; private set; }
 
-    /// <summary>How deeply the command is nested that the layer belongs to; 0 for the transaction.</summary>
+    /// <summary>How deeply the command is nested that the layer belongs to; 0 for the transaction, and -1 for a copy of the live key.</summary>
     public int Depth { get; private set; }
 
     /// <summary>Whether nothing of the layer below shows.</summary>
@@ -77,7 +81,7 @@ internal sealed class StagedKey : KeyLayer
         start = start != wanted && ElementSuffix.NameIn(kind, start).IsEmpty ? wanted : start;
         ElementCursor below = IsReplaced ? NoElements.Cursor : Below.Scan(kind, start == wanted ? from : ElementSuffix.NameIn(kind, start), reverse);
         long version = _version;
-        return new StagedCursor(kind, below, Walk(kind, start, reverse), reverse)
+        return new StagedCursor(this, kind, new StagedPlace(below, Walk(kind, start, reverse)), reverse)
         {
             OnSkipped = first =>
             {
@@ -91,7 +95,8 @@ internal sealed class StagedKey : KeyLayer
 
     public override ElementCursor ScanFrom(RecordKind kind, ulong position) => position > uint.MaxValue ? NoElements.Cursor
         : new StagedCursor(
-            kind, IsReplaced ? NoElements.Cursor : Below.ScanFrom(kind, position), Walk(kind, ElementSuffix.At(kind, (uint)position), reverse: false), reverse: false);
+            this, kind, new StagedPlace(IsReplaced ? NoElements.Cursor : Below.ScanFrom(kind, position), Walk(kind, ElementSuffix.At(kind, (uint)position), reverse: false)),
+            reverse: false);
 
     public override ElementCursor ScanAt(RecordKind kind, long index)
     {
@@ -101,39 +106,39 @@ internal sealed class StagedKey : KeyLayer
             return NoElements.Cursor;
         }
 
-        if (_rows is null)
+        if (!HasRows)
         {
             return Below.ScanAt(kind, index);
         }
 
-        if (kind.Order != ElementOrder.ByHash && after < Math.Min(index, _rows.Count))
+        if (index < WalkedRanksMax)
         {
-            ElementCursor back = Scan(kind, default, reverse: true);
-            for (long step = 0; step <= after; step++)
-            {
-                back.MoveNext();
-            }
-
-            return Scan(kind, back.Element, reverse: false);
+            return Advance(Scan(kind, default, reverse: false), index);
         }
 
-        // The rows cannot have moved this element beyond the wanted one.
-        ElementCursor anchor = IsReplaced || index <= _rows.Count ? NoElements.Cursor : Below.ScanAt(kind, index - _rows.Count);
-        byte[] start = anchor.MoveNext() ? anchor.Element.ToArray() : [];
-        ElementCursor walk = Scan(kind, start, reverse: false);
-        for (long rank = start is [] ? 0 : RankOf(kind, start); rank < index; rank++)
-        {
-            walk.MoveNext();
-        }
-
-        return walk;
+        return after < WalkedRanksMax && kind.Order != ElementOrder.ByHash
+            ? Scan(kind, Advance(Scan(kind, default, reverse: true), after + 1).Element, reverse: false)
+            : new StagedCursor(this, kind, PlaceAt(kind, index), reverse: false);
     }
 
-    public override long RankOf(RecordKind kind, ReadOnlySpan<byte> element)
+    public override long RankOf(RecordKind kind, ReadOnlySpan<byte> element) =>
+        RankBelow(kind, element) + (_rows is null ? 0 : _rows.WeightBefore(_area.SuffixOf(kind, element)) - _rows.WeightBefore([kind.Tag]));
+
+    /// <summary>Where a walk finds its next element after a removed one, however many more are removed.</summary>
+    /// <returns>Null if the walk has to go on row by row, because an empty name cannot start one.</returns>
+    public StagedPlace? PlaceAfter(RecordKind kind, ReadOnlySpan<byte> removed, bool reverse)
     {
-        byte[] suffix = [.. _area.SuffixOf(kind, element)];
-        return (IsReplaced ? 0 : Below.RankOf(kind, element)) + Walk(kind, [kind.Tag], reverse: false)
-            .TakeWhile(row => row.Key.Span.SequenceCompareTo(suffix) < 0).Sum(static row => (long)StagedRow.Decode(row.Value).Weight);
+        long rank = RankOf(kind, removed) - (reverse ? 1 : 0);
+        if (!HasRows || rank < 0 || rank >= CountOf(kind))
+        {
+            return new StagedPlace(NoElements.Cursor, []);
+        }
+
+        StagedPlace place = PlaceAt(kind, rank);
+        return !reverse ? place
+            : Advance(new StagedCursor(this, kind, place, reverse: false), 1).Element.ToArray() is [_, ..] name
+                ? new StagedPlace(IsReplaced ? NoElements.Cursor : Below.Scan(kind, name, reverse), Walk(kind, [.. _area.SuffixOf(kind, name)], reverse))
+            : null;
     }
 
     public override List<byte[]>? ListInserted(RecordKind kind)
@@ -239,7 +244,7 @@ internal sealed class StagedKey : KeyLayer
         }
     }
 
-    /// <summary>Copies a live key whose elements can expire, before any of them is written. Otherwise its counts would drift.</summary>
+    /// <summary>Puts a copy in place of a live key whose elements can expire, before any of them is written. Otherwise counts and ranks would drift.</summary>
     public void DetachFromExpiringElements()
     {
         if (IsReplaced || HasRows)
@@ -248,18 +253,31 @@ internal sealed class StagedKey : KeyLayer
         }
 
         (Below as StagedKey)?.DetachFromExpiringElements();
-        IsReplaced = Below is LiveKey { HasElementDeadlines: true };
-        if (IsReplaced && !_area.IsAlone)
+        if (Below is not LiveKey { HasElementDeadlines: true } live)
         {
-            // The copy would overwrite what peers write meanwhile.
-            throw new NotStageableException();
+            return;
         }
 
-        foreach (RecordKind kind in IsReplaced ? Type!.Kinds : [])
+        var copy = new StagedKey(_area, live, depth: -1) { IsReplaced = true };
+        foreach (RecordKind kind in Type!.Kinds)
         {
-            for (ElementCursor walk = Below.ScanInserted(kind) ?? Below.Scan(kind, default, reverse: false); walk.MoveNext();)
+            for (ElementCursor walk = live.ScanInserted(kind) ?? live.Scan(kind, default, reverse: false); walk.MoveNext();)
             {
-                Write(kind, walk.Element, default, StagedRecord.Of(walk.Value));
+                copy.Write(kind, walk.Element, default, LiveKey.RecordOf(walk.Value));
+            }
+        }
+
+        Below = copy;
+    }
+
+    /// <summary>Removes the elements that were written with a deadline that has passed. They count until their command ends.</summary>
+    public void RemoveExpired(KeyspaceCall call)
+    {
+        foreach (RecordKind kind in Type?.Kinds ?? [])
+        {
+            foreach ((byte[] name, StagedRow row) in RowsOf(kind).Where(one => one.Row.Record is { } record && call.EndsAtOnce(record.Deadline)))
+            {
+                Write(kind, name, row, record: null);
             }
         }
     }
@@ -307,11 +325,40 @@ internal sealed class StagedKey : KeyLayer
         Patches?.Discard();
     }
 
+    private static ElementCursor Advance(ElementCursor walk, long steps)
+    {
+        while (steps-- > 0)
+        {
+            walk.MoveNext();
+        }
+
+        return walk;
+    }
+
+    private long RankBelow(RecordKind kind, ReadOnlySpan<byte> element) => IsReplaced ? 0 : Below.RankOf(kind, element);
+
+    /// <summary>Finds the last row whose rank is at most an index. The element is that row, or one of the unchanged ones that follow it.</summary>
+    private StagedPlace PlaceAt(RecordKind kind, long index)
+    {
+        long target = index + _rows!.WeightBefore([kind.Tag]);
+        bool isUpTo(ReadOnlySpan<byte> suffix, long weight) =>
+            suffix[0] == kind.Tag ? RankBelow(kind, ElementSuffix.NameIn(kind, suffix)) + weight <= target : suffix[0] < kind.Tag;
+
+        byte[] start = [kind.Tag];
+        if (_rows.FindLast(isUpTo) is { } row && row.Key.Span[0] == kind.Tag)
+        {
+            bool isRow = StagedRow.Decode(row.Value).Record is not null && RankOf(kind, ElementSuffix.NameIn(kind, row.Key.Span)) == index;
+            start = isRow ? row.Key.ToArray() : [.. row.Key.Span, 0];
+        }
+
+        return new StagedPlace(IsReplaced ? NoElements.Cursor : Below.ScanAt(kind, target - _rows.WeightBefore(start)), Walk(kind, start, reverse: false));
+    }
+
     private StagedRow? FindRow(RecordKind kind, ReadOnlySpan<byte> element) =>
         _rows?.Find(_area.SuffixOf(kind, element)) is { } row ? StagedRow.Decode(row) : null;
 
     private IEnumerable<ScratchTree.Entry> Walk(RecordKind kind, byte[] from, bool reverse) => (_rows?.Walk(from, reverse) ?? [])
-        .SkipWhile(row => reverse && row.Key.Span[0] > kind.Tag).TakeWhile(row => row.Key.Span[0] == kind.Tag).Select(_area.CountVisit);
+        .SkipWhile(row => reverse && row.Key.Span[0] > kind.Tag).TakeWhile(row => row.Key.Span[0] == kind.Tag);
 
     private void WriteIndexEntry(RecordKind kind, ReadOnlySpan<byte> element, StagedRecord? record, bool exists)
     {
@@ -328,9 +375,8 @@ internal sealed class StagedKey : KeyLayer
     {
         StagedRow row = old with { Record = record };
         ReadOnlySpan<byte> suffix = _area.SuffixOf(kind, element);
-        (_rows ??= new ScratchTree(_area.Nodes)).Put(suffix, _area.Encode(row));
+        (_rows ??= new ScratchTree(_area.Nodes, StagedRow.WeightOf)).Put(suffix, _area.Encode(row));
         _version++;
-        _area.CountWrite();
         if (record is not null)
         {
             _gaps?.GetValueOrDefault((kind, false))?.Fill(suffix);

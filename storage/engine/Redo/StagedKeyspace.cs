@@ -18,7 +18,7 @@ internal abstract class StagedKeyspace(SlicedCall live) : KeyspaceCall
     private const int KeyBytes = 1024;
 
     private readonly StagingArea _area = new(live, live.Services.Data.Types);
-    private readonly OrderedDictionary<byte[], Slot> _slots = new(SuffixComparer.Instance);
+    private readonly OrderedDictionary<byte[], StagedSlot> _slots = new(SuffixComparer.Instance);
     private HeapMeter _memory = new(live.Services.Data.Room);
 
     public override long Now => live.Now;
@@ -57,6 +57,8 @@ internal abstract class StagedKeyspace(SlicedCall live) : KeyspaceCall
     /// <summary>The innermost command that is running.</summary>
     protected StagedStep Step { get; set; } = new(Depth: 0);
 
+    private StagedListing Listing => new(live, _slots);
+
     public override void RenewDot() => live.RenewDot();
 
     public override Stream CreateScratchFile() => live.CreateScratchFile();
@@ -64,10 +66,10 @@ internal abstract class StagedKeyspace(SlicedCall live) : KeyspaceCall
     public override Key Open(ReadOnlySpan<byte> name)
     {
         byte[] stored = live.StoredNameOf(name);
-        if (!_slots.TryGetValue(stored, out Slot? slot))
+        if (!_slots.TryGetValue(stored, out StagedSlot? slot))
         {
             _memory.Add(KeyBytes + stored.Length);
-            _slots[stored] = slot = new Slot(stored, new LiveKey(live, stored));
+            _slots[stored] = slot = new StagedSlot(stored, new LiveKey(live, stored));
         }
 
         if (Step.IsReading && slot.Top.Type is null)
@@ -126,9 +128,12 @@ internal abstract class StagedKeyspace(SlicedCall live) : KeyspaceCall
 
     public override long HeldBytes(Key key) => live.HeldBytes(SlotOf(key).Live.Key) + (Reading(key) is StagedKey ? ScratchTree.WalkBytes : 0);
 
-    public override long MemoryBytes(Key key) => live.MemoryBytes(Unchanged(key));
+    /// <remarks>Staged rows count as being on disk.</remarks>
+    public override long MemoryBytes(Key key) => live.MemoryBytes(SlotOf(key).Live.Key) + (SlotOf(key).Top is StagedKey ? KeyBytes : 0);
 
-    public override long IdleMilliseconds(Key key) => live.IdleMilliseconds(Unchanged(key));
+    public override long IdleMilliseconds(Key key) => SlotOf(key).Top is LiveKey unchanged ? live.IdleMilliseconds(unchanged.Key) : 0;
+
+    public override int? FrequencyOf(Key key) => live.FrequencyOf(SlotOf(key).Live.Key);
 
     public override bool Put(Key key, RecordKind kind, ReadOnlySpan<byte> element, ReadOnlySpan<byte> payload, PutOptions options)
     {
@@ -138,13 +143,13 @@ internal abstract class StagedKeyspace(SlicedCall live) : KeyspaceCall
         StagedRow old = options.IsNew || (isSingle && kind.Merge is null) ? default : staged.Read(kind, element);
         bool isNew = isSingle ? staged.Type?.Kind != kind : old.Record is null;
         long deadline = !options.KeepDeadline ? options.Deadline : isSingle ? staged.Deadline : old.Record?.Deadline ?? Cell.NoDeadline;
-        if (EndsAtOnce(deadline))
+        if (isSingle && EndsAtOnce(deadline))
         {
-            // An expired element would have to count for the rest of its command, as it does in RESTORE.
-            _ = isSingle ? Delete(key) : throw new NotStageableException();
+            Delete(key);
             return isNew;
         }
 
+        Step.HasWrittenExpired |= EndsAtOnce(deadline);
         byte[] merged = kind.Merge is not null && old.Record is { } before ? MergedPayloads.Of(kind, before.Payload.Span, payload) : payload.ToArray();
         staged.Write(kind, element, old, new StagedRecord(merged, Counter: null, deadline, Dot, State: options.State));
         staged.SetDeadline(isSingle ? deadline : staged.Deadline);
@@ -264,11 +269,14 @@ internal abstract class StagedKeyspace(SlicedCall live) : KeyspaceCall
     {
     }
 
-    public override int? FrequencyOf(Key key) => throw new NotStageableException();
+    public override long CountClusterKeys(int database) => Listing.Count(database);
 
+    public override ulong ScanCluster(ulong cursor, long count, ReadOnlySpan<byte> pattern, KeyVisitor visit) => Listing.Scan(cursor, count, pattern.ToArray(), visit);
+
+    public override byte[]? RandomKey() => Listing.Draw();
+
+    /// <remarks>Its callers address partitions by cursor, and created keys have no place in that order.</remarks>
     public override ulong ScanKeys(ulong cursor, long count, KeyVisitor visit) => throw new NotStageableException();
-
-    public override byte[]? RandomKey() => throw new NotStageableException();
 
     public override void FlushAll() => throw new NotStageableException();
 
@@ -289,7 +297,7 @@ internal abstract class StagedKeyspace(SlicedCall live) : KeyspaceCall
     /// <summary>Ends the current step's layers: keeps their writes for the step around it, or drops them.</summary>
     protected void EndLayers(StagedStep? outer)
     {
-        foreach (Slot slot in Step.Written.Cast<Slot>())
+        foreach (StagedSlot slot in Step.Written)
         {
             var staged = (StagedKey)slot.Top;
             if (outer is null)
@@ -297,6 +305,11 @@ internal abstract class StagedKeyspace(SlicedCall live) : KeyspaceCall
                 slot.Top = staged.Below;
                 staged.Discard();
                 continue;
+            }
+
+            if (Step.HasWrittenExpired)
+            {
+                staged.RemoveExpired(this);
             }
 
             staged.DeleteIfEmpty();
@@ -316,25 +329,23 @@ internal abstract class StagedKeyspace(SlicedCall live) : KeyspaceCall
     {
         live.ExpectKeys(Step.Written.Count);
         int created = 0;
-        foreach (Slot slot in Step.Written.Cast<Slot>())
+        foreach (StagedSlot slot in Step.Written)
         {
             new StagedWrites(live, (StagedKey)slot.Top, slot.Live).Write();
-            if (slot is { Live.Type: null, Top.Type: not null })
+            if (slot.IsCreated)
             {
                 live.Notices.AddNew(created++, slot.Name);
             }
         }
     }
 
-    private static Slot SlotOf(Key key) => (Slot)key.Handle;
-
-    private static Key Unchanged(Key key) => SlotOf(key).Top is LiveKey unchanged ? unchanged.Key : throw new NotStageableException();
+    private static StagedSlot SlotOf(Key key) => (StagedSlot)key.Handle;
 
     private KeyLayer Reading(Key key) => SlotOf(key).Top is StagedKey staged && Step.HidesOwnWrites && staged.Depth == Step.Depth ? staged.Below : SlotOf(key).Top;
 
     private StagedKey Writing(Key key, bool changesElements = false)
     {
-        Slot slot = SlotOf(key);
+        StagedSlot slot = SlotOf(key);
         if (slot.Top is not StagedKey staged || staged.Depth < Step.Depth)
         {
             slot.Top = staged = new StagedKey(_area, slot.Top, Step.Depth);
@@ -365,14 +376,5 @@ internal abstract class StagedKeyspace(SlicedCall live) : KeyspaceCall
         }
 
         return true;
-    }
-
-    private sealed class Slot(byte[] name, LiveKey live) : KeyHandle
-    {
-        public byte[] Name => name;
-
-        public LiveKey Live => live;
-
-        public KeyLayer Top { get; set; } = live;
     }
 }

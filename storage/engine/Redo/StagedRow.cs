@@ -11,6 +11,9 @@ internal readonly record struct StagedRow(bool IsBelow, StagedRecord? Record)
     /// <summary>What it adds to the count and the ranks of the layer below.</summary>
     public int Weight => (Record is null ? 0 : 1) - (IsBelow ? 1 : 0);
 
+    /// <summary>The <see cref="Weight"/> of an encoded row.</summary>
+    public static int WeightOf(ReadOnlySpan<byte> bytes) => (bytes.Length > 1 ? 1 : 0) - bytes[0];
+
     public static StagedRow Decode(ReadOnlyMemory<byte> bytes)
     {
         var reader = new RecordReader(bytes.Span);
@@ -68,7 +71,4 @@ internal readonly record struct StagedRecord(
     public static StagedRecord Empty { get; } = new(default, Counter: null, Cell.NoDeadline, default);
 
     public ElementValue Value => new(Payload.Span, Counter is not null, Counter ?? default, Deadline, Dot);
-
-    public static StagedRecord Of(in ElementValue value) =>
-        new(value.Payload.ToArray(), value.HasCounter ? value.CounterWorth : null, value.Deadline, value.Dot);
 }

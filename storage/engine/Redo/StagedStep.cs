@@ -9,7 +9,7 @@ namespace Marekvs.Storage.Engine.Redo;
 internal sealed record StagedStep(int Depth, int Events = 0, int Undos = 0)
 {
     /// <summary>The keys on which it has a layer.</summary>
-    public List<KeyHandle> Written { get; } = [];
+    public List<StagedSlot> Written { get; } = [];
 
     public bool IsReading { get; init; }
 
@@ -21,6 +21,9 @@ internal sealed record StagedStep(int Depth, int Events = 0, int Undos = 0)
 
     /// <summary>See <see cref="KeyspaceCall.HasRunInSlices"/>.</summary>
     public bool HasRunInSlices { get; init; }
+
+    /// <summary>Whether it has written an element whose deadline has passed, as RESTORE can.</summary>
+    public bool HasWrittenExpired { get; set; }
 
     /// <summary>Whether the handler has asked for a sliced run or, from that, for an ordinary one.</summary>
     public bool RunsAgain { get; set; }

@@ -136,6 +136,13 @@ internal sealed class StagedWrites(SlicedCall call, StagedKey staged, LiveKey li
             return;
         }
 
+        // Only a copy of the live key has elements with deadlines. One that is restored includes the increment, which is then skipped.
+        long oldDeadline = (staged.Below as StagedKey)?.Find(kind, name)?.Deadline ?? Cell.NoDeadline;
+        if (record.Deadline > oldDeadline)
+        {
+            call.Extend(Key, kind, name, (record with { Deadline = oldDeadline }).Value, record.Deadline);
+        }
+
         if (amount != default || !existed)
         {
             call.IncrementOnce(Key, kind, name, amount);

@@ -9,17 +9,12 @@ namespace Marekvs.Storage.Engine.Redo;
 /// <param name="types">The key types.</param>
 internal sealed class StagingArea(KeyspaceCall call, KeyTypeCatalog types)
 {
-    private const int VisitsPerWrite = 256;
-
     private readonly RecordWriter _suffix = new();
     private readonly RecordWriter _entry = new();
     private readonly RecordWriter _row = new();
     private long _lastElement;
-    private long _visitsLeft = 1_000_000;
 
     public ScratchNodes Nodes { get; } = new(call.WorkingBytes, call.CreateScratchFile);
-
-    public bool IsAlone => call.IsAlone;
 
     public bool IsSingle(RecordKind kind) => kind == types.Single?.Kind;
 
@@ -30,12 +25,6 @@ internal sealed class StagingArea(KeyspaceCall call, KeyTypeCatalog types)
 
     /// <summary>See <see cref="StagedRecord.Created"/>.</summary>
     public long NextElement() => ++_lastElement;
-
-    public void CountWrite() => _visitsLeft += VisitsPerWrite;
-
-    /// <summary>Counts a row that a walk passes.</summary>
-    /// <exception cref="NotStageableException">The time grows quadratically, as with a random draw after each write.</exception>
-    public ScratchTree.Entry CountVisit(ScratchTree.Entry row) => --_visitsLeft < 0 ? throw new NotStageableException() : row;
 
     public ReadOnlySpan<byte> SuffixOf(RecordKind kind, ReadOnlySpan<byte> element)
     {

@@ -38,13 +38,13 @@ internal sealed class KeyReservations
         }
     }
 
-    /// <summary>Adds a key to a transaction's reservation.</summary>
+    /// <summary>Adds a key to a transaction's reservation, or all keys if the name is null.</summary>
     /// <returns>The reservation that is in the way, or null on success.</returns>
-    public Reservation? TryExtend(Reservation reservation, byte[] name)
+    public Reservation? TryExtend(Reservation reservation, byte[]? name)
     {
         lock (_lock)
         {
-            Reservation? conflict = Array.Find(_all, other => other != reservation && other.Includes(name));
+            Reservation? conflict = Array.Find(_all, other => other != reservation && (name is null || other.Includes(name)));
             if (conflict is null)
             {
                 reservation.Add(name);
@@ -75,6 +75,7 @@ internal sealed class Reservation(byte[][] names) : ICallObstacle
 
     private volatile HashSet<byte[]>? _writtenSet;
     private volatile byte[]? _refusal;
+    private volatile bool _excludesAllWriters;
     private bool _hasEnded;
 
     /// <summary>The stored names of the keys that the command writes; empty until it commits.</summary>
@@ -110,14 +111,27 @@ internal sealed class Reservation(byte[][] names) : ICallObstacle
         }
     }
 
-    public bool Overlaps(Reservation other) => (IsOfTransaction && other.IsOfTransaction) || other._names.Any(pair => _names.ContainsKey(pair.Key));
+    public bool Overlaps(Reservation other) =>
+        other._excludesAllWriters || (IsOfTransaction && other.IsOfTransaction) || other._names.Any(pair => _names.ContainsKey(pair.Key));
 
-    public void Add(byte[] name) => _names[name] = true;
+    /// <param name="name">Null keeps the writers of all keys away until the commit.</param>
+    public void Add(byte[]? name)
+    {
+        if (name is null)
+        {
+            _excludesAllWriters = true;
+        }
+        else
+        {
+            _names[name] = true;
+        }
+    }
 
     public bool Includes(ReadOnlySpan<byte> name) => _names.GetAlternateLookup<ReadOnlySpan<byte>>().ContainsKey(name);
 
     public bool Excludes(ReadOnlySpan<byte> stored, bool writes) =>
-        _writtenSet is { Count: > 0 } written ? written.GetAlternateLookup<ReadOnlySpan<byte>>().Contains(stored) : writes && Includes(StoredName.ForClients(stored));
+        _writtenSet is { Count: > 0 } written ? written.GetAlternateLookup<ReadOnlySpan<byte>>().Contains(stored)
+            : writes && (_excludesAllWriters || Includes(StoredName.ForClients(stored)));
 
     public void Park(IKeyWaiter call)
     {

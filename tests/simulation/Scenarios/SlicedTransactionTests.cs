@@ -60,6 +60,45 @@ public sealed class SlicedTransactionTests : IDisposable
     }
 
     [TestMethod]
+    public void HashWithFieldTtls_MergesWithTheWritesOfAPeer()
+    {
+        _cluster.Run(_cluster.A, "HSET h a 1 b 1 c 1", "HINCRBY h n 1", "HEXPIRE h 500 FIELDS 3 a b n");
+        Commit(["HSET h a mine", "HINCRBY h n 1", "HEXPIRE h 900 FIELDS 1 n"], first: true);
+        _cluster.Run(_cluster.B, "HSET h b peer", "HDEL h c", "HINCRBY h n 1");
+
+        Finish();
+        _cluster.Expect("HMGET h a b n", "mine peer 3");
+        _cluster.Expect("HLEN h", "3");
+        Assert.StartsWith("*1\r\n:8", _cluster.C.Run("HTTL", "h", "FIELDS", "1", "n"));
+    }
+
+    [TestMethod]
+    [DataRow(false)]
+    [DataRow(true)]
+    public void Sketches_MergeWithTheWritesOfAPeer_AlsoAcrossACrash(bool crashes)
+    {
+        string[] add(string item) => [$"BF.ADD bloom {item}", $"CF.ADD cuckoo {item}", "CMS.INCRBY counts x 1", $"TOPK.ADD top {item}", "TDIGEST.ADD digest 1"];
+        _cluster.Run(_cluster.A, ["CMS.INITBYDIM counts 100 3", "TOPK.RESERVE top 5", "TDIGEST.CREATE digest", .. add("old")]);
+        Commit([.. add("mine"), .. add("more")]);
+        _cluster.Run(_cluster.B, add("peer"));
+        if (crashes)
+        {
+            _cluster.WaitUntil(() => _cluster.B.Run("EXISTS", "large") == ":1\r\n", "the sketches are written");
+            _cluster.A.Crash(losesTail: false);
+            _cluster.Start(_cluster.A);
+        }
+
+        Finish();
+        foreach (string query in (string[])["BF.MEXISTS bloom", "CF.MEXISTS cuckoo", "TOPK.QUERY top"])
+        {
+            Assert.AreEqual("*4\r\n:1\r\n:1\r\n:1\r\n:1\r\n", _cluster.C.Run([.. query.Split(' '), "old", "mine", "more", "peer"]), query);
+        }
+
+        Assert.AreEqual("*1\r\n:4\r\n", _cluster.C.Run("CMS.QUERY", "counts", "x"));
+        Assert.Contains("Observations\r\n:4\r\n", _cluster.C.Run("TDIGEST.INFO", "digest"));
+    }
+
+    [TestMethod]
     public void Transaction_ThatFits_StaysOneEntry()
     {
         long entries = _cluster.A.Keyspace.Statistics.JournalEntries;
