@@ -10,6 +10,7 @@ public enum Staging
     /// <summary>While the node <see cref="KeyspaceCall.IsAlone"/>.</summary>
     Standalone,
 
-    /// <summary>Also in a cluster. The type must not use <see cref="Key.RemoveFinally"/> or <see cref="Key.Update"/>.</summary>
+    /// <summary>Also in a cluster. The type must not use <see cref="Key.RemoveFinally"/> or <see cref="Key.Update"/>, and each
+    /// <see cref="Key.Amend"/> of an element must supersede the earlier ones.</summary>
     Anywhere,
 }

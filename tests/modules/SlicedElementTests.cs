@@ -187,6 +187,7 @@ public sealed class SlicedElementTests
     [DataRow('3')]
     [DataRow('4')]
     [DataRow('5')]
+    [DataRow('6')]
     public async Task RedoFile_OfAnEarlierVersion_IsCompleted(char version)
     {
         await using KeyspaceRunner node = await OpenAsync(Small, $"{Hash}; HSET a kept v");

@@ -108,7 +108,7 @@ public sealed class StagedTransactionTests
             }
         }
 
-        Assert.IsGreaterThan(isInCluster ? rounds / 8 : rounds * 3 / 4, staged);
+        Assert.IsGreaterThan(isInCluster ? rounds / 2 : rounds * 3 / 4, staged);
         await sliced.CrashAsync();
         AssertSameData(plain, sliced);
     }

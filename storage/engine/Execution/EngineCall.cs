@@ -740,12 +740,15 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
 
     public override bool NeedsParts(Key key, RecordKind kind, int length) => ValuePatches.NeedsParts(_data, kind, length);
 
+    /// <inheritdoc cref="ValuePatches.MayPatch"/>
+    public bool MayPatch(Key key, PatchKind meaning) => Seen(key) is { } entry && _patches.MayPatch(entry, _types.Single!.Kind, meaning);
+
     /// <summary>Patches the value that a write has put, unless that has been replaced or removed since.</summary>
-    public void PatchWrite(Key key, RecordKind kind, Dot write, int offset, ReadOnlySpan<byte> bytes)
+    public void PatchWrite(Key key, RecordKind kind, Dot write, int offset, ReadOnlySpan<byte> bytes, PatchKind meaning)
     {
         if (Find(key) is { } entry && entry.Value.TryGetLive(write, out CellDot value))
         {
-            _patches.Write(entry, kind, value, offset, bytes, PatchKind.Text);
+            _patches.Write(entry, kind, value, offset, bytes, meaning);
         }
     }
 

@@ -24,9 +24,7 @@ internal sealed class ValuePatches(
     /// <returns>False when the whole has to be written.</returns>
     public bool TryPatch(KeyEntry entry, RecordKind kind, int offset, ReadOnlySpan<byte> bytes, PatchKind meaning)
     {
-        if (!IsWorthwhile(entry.Value, offset, bytes.Length) || kind is not { Merge: null, Test: null } ||
-            effects.RefusalOf(KindsInUse.PatchTag) is not null ||
-            !entry.Value.TryGetLive(entry.Value.Dot, out CellDot value) || value.State == DotState.LiveUnion)
+        if (!IsWorthwhile(entry.Value, offset, bytes.Length) || !TakesPatches(entry, kind, out CellDot value))
         {
             return false;
         }
@@ -37,7 +35,7 @@ internal sealed class ValuePatches(
             clearElements(entry);
         }
 
-        if (!IsSettled(entry) || (meaning == PatchKind.Text && entry.Value.Origin != deltas.Dot.Origin && !context.Cluster.IsAlone))
+        if (NeedsTakeOver(entry, meaning))
         {
             return renames.TryTakeOver(entry) && (!needs.IsEmpty || TryPatch(entry, kind, offset, bytes, meaning));
         }
@@ -45,6 +43,9 @@ internal sealed class ValuePatches(
         Write(entry, kind, value, offset, bytes, meaning);
         return true;
     }
+
+    /// <summary>Whether a key's value can be patched as it is.</summary>
+    public bool MayPatch(KeyEntry entry, RecordKind kind, PatchKind meaning) => TakesPatches(entry, kind, out _) && !NeedsTakeOver(entry, meaning);
 
     /// <summary>Patches a live dot, visible or not.</summary>
     public void Write(KeyEntry entry, RecordKind kind, in CellDot value, int offset, ReadOnlySpan<byte> bytes, PatchKind meaning)
@@ -59,6 +60,12 @@ internal sealed class ValuePatches(
         deltas.Patch(entry, kind, value.Dot, patch);
         effects.PatchValue(entry, kind.Tag, value, patch);
     }
+
+    private bool TakesPatches(KeyEntry entry, RecordKind kind, out CellDot value) => entry.Value.TryGetLive(entry.Value.Dot, out value) &&
+        value.State != DotState.LiveUnion && kind is { Merge: null, Test: null } && effects.RefusalOf(KindsInUse.PatchTag) is null;
+
+    private bool NeedsTakeOver(KeyEntry entry, PatchKind meaning) =>
+        !IsSettled(entry) || (meaning == PatchKind.Text && entry.Value.Origin != context.Origin && !context.Cluster.IsAlone);
 
     /// <summary>A short value takes a patch only from the call that wrote it, for a gap that is too long to be written.</summary>
     private bool IsWorthwhile(in RecordState value, int offset, int count) =>

@@ -10,13 +10,13 @@ namespace Marekvs.Storage.Engine.Redo;
 /// <summary>
 /// The writes of one command that runs in slices. Renaming the synced draft to <c>*.redo</c> commits the command.
 /// <code>
-/// file, little-endian   "MKVREDO6" | marks u32 | marks x u8: 1 if a client has since deleted the n-th key that the frames name | frames
+/// file, little-endian   "MKVREDO7" | marks u32 | marks x u8: 1 if a client has since deleted the n-th key that the frames name | frames
 /// frame                 length u32 | low half of XxHash3(body) u32 | body
 /// body                  kind u8 | klen varint | stored name | content, see RedoFrameKind
 /// </code>
 /// The last mark belongs to no key. It is 2 if the command only removes data.
-/// Version 5 lacks Prolong and Restore frames and the IncrementOnce and Target operations, 4 also Range frames, 3 also Update, and 2 also
-/// the operations on long values.
+/// Version 6 lacks the PatchBits and Amend operations, 5 also IncrementOnce, Target, and Prolong and Restore frames, 4 also Range frames,
+/// 3 also Update, and 2 also the operations on long values.
 /// "MKVREDO1" is also followed by 64 marks, without their number.
 /// </summary>
 internal sealed class RedoFile : IDisposable
@@ -134,7 +134,7 @@ internal sealed class RedoFile : IDisposable
 
     public void Sync()
     {
-        byte[] header = [.. "MKVREDO6"u8, .. new byte[sizeof(int)], .. _marks];
+        byte[] header = [.. "MKVREDO7"u8, .. new byte[sizeof(int)], .. _marks];
         BinaryPrimitives.WriteInt32LittleEndian(header.AsSpan(MagicBytes), _marks.Length);
         RandomAccess.Write(_file, header, 0);
         DiskSync.SyncFile(_file, _path);
@@ -174,7 +174,7 @@ internal sealed class RedoFile : IDisposable
     {
         Span<byte> header = stackalloc byte[_marksAt];
         ReadExactly(header, 0);
-        bool countsMarks = header.StartsWith("MKVREDO"u8) && (char)header[MagicBytes - 1] is >= '2' and <= '6';
+        bool countsMarks = header.StartsWith("MKVREDO"u8) && (char)header[MagicBytes - 1] is >= '2' and <= '7';
         (_marksAt, int marks) = header.StartsWith("MKVREDO1"u8) ? (MagicBytes, MarksMin)
             : (_marksAt, countsMarks ? BinaryPrimitives.ReadInt32LittleEndian(header[MagicBytes..]) : 0);
         Require(marks >= MarksMin && marks < Length - _marksAt);

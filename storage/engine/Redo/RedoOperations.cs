@@ -63,6 +63,12 @@ internal sealed class RedoOperations
 
         /// <summary>stamp u64 | origin u32. The patches that follow belong to that write.</summary>
         Target = 15,
+
+        /// <summary>A Patch that only sets bits.</summary>
+        PatchBits = 16,
+
+        /// <summary>length varint | payload</summary>
+        Amend = 17,
     }
 
     private enum PutDeadline : byte
@@ -140,8 +146,12 @@ internal sealed class RedoOperations
                     }
 
                     break;
-                case Code.Patch:
-                    call.PatchWrite(key, kind, lastPut, offset: (int)reader.ReadUInt32(), reader.ReadBytes(reader.ReadLength()));
+                case Code.Amend:
+                    key.Amend(kind, element, reader.ReadBytes(reader.ReadLength()));
+                    break;
+                case Code.Patch or Code.PatchBits:
+                    call.PatchWrite(
+                        key, kind, lastPut, offset: (int)reader.ReadUInt32(), reader.ReadBytes(reader.ReadLength()), code == Code.Patch ? PatchKind.Text : PatchKind.Bits);
                     break;
                 case Code.Target:
                     lastPut = ReadDot(ref reader);
@@ -227,9 +237,15 @@ internal sealed class RedoOperations
         _bytes.WriteBytes(payload);
     }
 
-    public void Patch(RecordKind kind, int offset, ReadOnlySpan<byte> bytes)
+    public void Amend(RecordKind kind, ReadOnlySpan<byte> element, ReadOnlySpan<byte> payload)
     {
-        Begin(Code.Patch, kind, element: default).WriteUInt32((uint)offset);
+        Begin(Code.Amend, kind, element).WriteLength(payload.Length);
+        _bytes.WriteBytes(payload);
+    }
+
+    public void Patch(RecordKind kind, int offset, ReadOnlySpan<byte> bytes, PatchKind meaning = PatchKind.Text)
+    {
+        Begin(meaning == PatchKind.Bits ? Code.PatchBits : Code.Patch, kind, element: default).WriteUInt32((uint)offset);
         _bytes.WriteLength(bytes.Length);
         _bytes.WriteBytes(bytes);
     }

@@ -74,14 +74,16 @@ internal class SlicedCall(SliceServices services, SliceRunner slices, int[] spac
     public void Extend(Key key, RecordKind kind, ReadOnlySpan<byte> element, in ElementValue value, long deadline) =>
         Writes(key, kind).Extend(kind, element, value, deadline);
 
-    /// <summary>Changes parts of the long value that a key has.</summary>
-    public void Patch(Key key, RecordKind kind, IEnumerable<(int Offset, ReadOnlyMemory<byte> Bytes)> parts)
+    /// <summary>Whether <see cref="Patch"/> can change a key's value. Otherwise it has to be written anew.</summary>
+    public bool MayPatch(Key key, PatchKind meaning) => Read(key, (call, live) => call.MayPatch(live, meaning));
+
+    /// <summary>Changes parts of the value that a key has.</summary>
+    public void Patch(Key key, RecordKind kind, IEnumerable<(int Offset, ReadOnlyMemory<byte> Bytes)> parts, PatchKind meaning)
     {
-        RequireInUse(KindsInUse.PatchTag);
-        Writes(key, kind).Target(kind, LongValueOf(key)!.Dot);
+        Writes(key, kind).Target(kind, Read(key, static (_, live) => EngineCall.Find(live)?.Value.Dot ?? default));
         foreach ((int offset, ReadOnlyMemory<byte> bytes) in parts)
         {
-            Writes(key, kind).Loading(Limits.ValuePageBytes).Patch(kind, offset, bytes.Span);
+            Writes(key, kind).Loading(Limits.ValuePageBytes).Patch(kind, offset, bytes.Span, meaning);
         }
     }
 
@@ -169,7 +171,11 @@ internal class SlicedCall(SliceServices services, SliceRunner slices, int[] spac
 
     public override void AfterCommit(Action effect) => notices.Add(effect);
 
-    public override bool Amend(Key key, RecordKind kind, ReadOnlySpan<byte> element, ReadOnlySpan<byte> payload) => throw Unsupported();
+    public override bool Amend(Key key, RecordKind kind, ReadOnlySpan<byte> element, ReadOnlySpan<byte> payload)
+    {
+        Writes(key, kind).Amend(kind, element, payload);
+        return true;
+    }
 
     public override void Memoize(Key key, RecordKind kind, int at, ReadOnlySpan<byte> derived) => throw Unsupported();
 

@@ -223,12 +223,24 @@ internal sealed class StagedKey : KeyLayer
         _parts.Write(part);
     }
 
+    /// <summary>Copies the long value that shows through, so that it is written whole.</summary>
+    public void TakeOver(RecordKind kind)
+    {
+        (Stream parts, int length) = (_area.CreateFile(), PagedLength(kind));
+        while (parts.Length < length)
+        {
+            parts.Write(ReadPart(kind, (int)parts.Length, length));
+        }
+
+        (IsReplaced, _parts, Patches) = (true, parts, null);
+    }
+
     /// <summary>Lays bytes over the key's value, which has no counter.</summary>
-    public void Patch(RecordKind kind, int offset, ReadOnlySpan<byte> bytes)
+    public void Patch(RecordKind kind, int offset, ReadOnlySpan<byte> bytes, PatchKind meaning)
     {
         Patches ??= new StagedPatches(
             _area.Nodes, PagedLength(kind) is > 0 and int length ? length : Find(kind, default)!.Value.Payload.Length, (from, limit) => ReadUnpatched(kind, from, limit));
-        Patches.Write(offset, bytes);
+        Patches.Write(offset, bytes, meaning);
     }
 
     public void SetDeadline(long deadline) => Deadline = Type is null ? Cell.NoDeadline : deadline;
@@ -309,7 +321,7 @@ internal sealed class StagedKey : KeyLayer
 
         foreach ((int offset, ReadOnlyMemory<byte> bytes) in Patches?.Blocks() ?? [])
         {
-            outer.Patch(Type.Kind, offset, bytes.Span);
+            outer.Patch(Type.Kind, offset, bytes.Span, Patches!.Meaning);
         }
 
         outer.Deadline = Deadline;

@@ -165,18 +165,19 @@ internal abstract class StagedKeyspace(SlicedCall live) : KeyspaceCall
         KeyLayer layer = SlotOf(key).Top;
         bool isLong = layer.PagedLength(kind) > 0;
         StagedRecord? whole = isLong ? null : layer.Find(kind, default);
-        if (!IsAlone && layer.ShowsLive && (isLong || whole?.Payload.Length > ValuePatches.WholeBytesMax))
-        {
-            // Neither blocks nor a whole value would merge with the patches of peers.
-            throw new NotStageableException();
-        }
-
-        if (!isLong && (layer.ShowsLive || whole is not { Counter: null } own || Math.Max(own.Payload.Length, offset + bytes.Length) <= Limits.ValuePartBytes))
+        bool patchesLive = layer.ShowsLive && (isLong || whole?.Payload.Length > ValuePatches.WholeBytesMax) && live.MayPatch(SlotOf(key).Live.Key, meaning);
+        if (!isLong && !patchesLive && (layer.ShowsLive || whole is not { Counter: null } own || Math.Max(own.Payload.Length, offset + bytes.Length) <= Limits.ValuePartBytes))
         {
             return false;
         }
 
-        Writing(key).Patch(kind, offset, bytes);
+        StagedKey staged = Writing(key);
+        if (layer.ShowsLive && !patchesLive)
+        {
+            staged.TakeOver(kind);
+        }
+
+        staged.Patch(kind, offset, bytes, meaning);
         return true;
     }
 
@@ -193,11 +194,15 @@ internal abstract class StagedKeyspace(SlicedCall live) : KeyspaceCall
 
     public override bool Amend(Key key, RecordKind kind, ReadOnlySpan<byte> element, ReadOnlySpan<byte> payload)
     {
-        // It is written as a put, which would survive a peer's removal of the live element.
         byte[] amendment = payload.ToArray();
-        return Change(key, kind, element, record => IsAlone || record.Added is null
-            ? record with { Payload = MergedPayloads.Of(kind, record.Payload.Span, amendment), Added = null }
-            : throw new NotStageableException());
+        return Change(key, kind, element, record => record with
+        {
+            Payload = MergedPayloads.Of(kind, record.Payload.Span, amendment),
+
+            // A put would survive a peer's removal of the live element.
+            Amendment = IsAlone || record.Added is null ? default : amendment,
+            Added = IsAlone ? null : record.Added,
+        });
     }
 
     public override bool SetElementDeadline(Key key, RecordKind kind, ReadOnlySpan<byte> element, long deadline) =>

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Marekvs.Abstractions.Records;
 
 namespace Marekvs.Storage.Engine.Redo;
 
@@ -10,10 +11,16 @@ internal sealed class StagedPatches(ScratchNodes nodes, int length, Func<int, in
 {
     private const int BlockBytes = 1024;
 
+    /// <summary>The unit in which concurrent patches merge.</summary>
+    private const int MergedBytes = 128;
+
     private readonly ScratchTree _blocks = new(nodes);
     private readonly int _baseLength = length;
 
     public int Length { get; private set; } = length;
+
+    /// <summary><see cref="PatchKind.Bits"/> if that holds for all of them.</summary>
+    public PatchKind Meaning { get; private set; } = PatchKind.Bits;
 
     /// <summary>The changed blocks from the one with some byte on. None exceeds the value's end.</summary>
     public IEnumerable<(int Offset, ReadOnlyMemory<byte> Bytes)> Blocks(int first = 0) =>
@@ -21,16 +28,31 @@ internal sealed class StagedPatches(ScratchNodes nodes, int length, Func<int, in
         let offset = BinaryPrimitives.ReadInt32BigEndian(row.Key.Span)
         select (offset, row.Value[..Math.Min(BlockBytes, Length - offset)]);
 
+    /// <summary>What they change or add, in whole units of merging. Peers may be patching the rest.</summary>
+    public IEnumerable<(int Offset, ReadOnlyMemory<byte> Bytes)> Changes()
+    {
+        foreach ((int offset, ReadOnlyMemory<byte> block) in Blocks())
+        {
+            byte[] old = ReadBase(offset, block.Length);
+            int endOf(int at) => Math.Min(at + MergedBytes, block.Length);
+            for (int start = 0, end = 0; start < block.Length; start = end += MergedBytes)
+            {
+                while (end < block.Length && (offset + endOf(end) > _baseLength || !block.Span[end..endOf(end)].SequenceEqual(old.AsSpan(end..endOf(end)))))
+                {
+                    end = endOf(end);
+                }
+
+                if (end > start)
+                {
+                    yield return (offset + start, block[start..end]);
+                }
+            }
+        }
+    }
+
     public byte[] Read(int offset, int count)
     {
-        byte[] part = new byte[count];
-        for (int at = offset, end = Math.Min(offset + count, _baseLength); at < end;)
-        {
-            ReadOnlySpan<byte> bytes = readBase(at, end);
-            bytes.CopyTo(part.AsSpan(at - offset));
-            at += bytes.Length;
-        }
-
+        byte[] part = ReadBase(offset, count);
         foreach ((int start, ReadOnlyMemory<byte> block) in Blocks(offset).TakeWhile(block => block.Offset < offset + count))
         {
             int skipped = Math.Max(0, offset - start);
@@ -40,9 +62,10 @@ internal sealed class StagedPatches(ScratchNodes nodes, int length, Func<int, in
         return part;
     }
 
-    public void Write(int offset, ReadOnlySpan<byte> bytes)
+    public void Write(int offset, ReadOnlySpan<byte> bytes, PatchKind meaning)
     {
         Length = Math.Max(Length, offset + bytes.Length);
+        Meaning = meaning == PatchKind.Bits ? Meaning : meaning;
         while (!bytes.IsEmpty)
         {
             (int skipped, int start) = (offset % BlockBytes, offset - (offset % BlockBytes));
@@ -62,5 +85,18 @@ internal sealed class StagedPatches(ScratchNodes nodes, int length, Func<int, in
         byte[] name = new byte[sizeof(int)];
         BinaryPrimitives.WriteInt32BigEndian(name, offset);
         return name;
+    }
+
+    private byte[] ReadBase(int offset, int count)
+    {
+        byte[] part = new byte[count];
+        for (int at = offset, end = Math.Min(offset + count, _baseLength); at < end;)
+        {
+            ReadOnlySpan<byte> bytes = readBase(at, end);
+            bytes.CopyTo(part.AsSpan(at - offset));
+            at += bytes.Length;
+        }
+
+        return part;
     }
 }

@@ -26,7 +26,9 @@ internal readonly record struct StagedRow(bool IsBelow, StagedRecord? Record)
         (long created, long deadline) = ((long)reader.ReadVarint(), Cell.NoDeadline - (long)reader.ReadVarint());
         var dot = new Dot(new Stamp((ulong)reader.ReadVarint()), new Origin((uint)reader.ReadVarint()));
         (CounterSum? counter, CounterSum? added, var state) = (ReadSum(ref reader), ReadSum(ref reader), (DotState)reader.ReadByte());
-        return new StagedRow(isBelow, new StagedRecord(bytes[reader.Position..], counter, deadline, dot, created, added, state));
+        int length = reader.ReadLength();
+        ReadOnlyMemory<byte> rest = bytes[reader.Position..];
+        return new StagedRow(isBelow, new StagedRecord(rest[length..], counter, deadline, dot, created, added, state, Amendment: rest[..length]));
     }
 
     public void Encode(RecordWriter writer)
@@ -45,6 +47,8 @@ internal readonly record struct StagedRow(bool IsBelow, StagedRecord? Record)
         WriteSum(writer, record.Counter);
         WriteSum(writer, record.Added);
         writer.WriteByte((byte)record.State);
+        writer.WriteLength(record.Amendment.Length);
+        writer.WriteBytes(record.Amendment.Span);
         writer.WriteBytes(record.Payload.Span);
     }
 
@@ -65,8 +69,10 @@ internal readonly record struct StagedRow(bool IsBelow, StagedRecord? Record)
 /// <param name="Created">Its place among the elements that the transaction has created; 0 if the layer below has created it.</param>
 /// <param name="Added">The sum of the transaction's increments; null if the whole record has to be written.</param>
 /// <param name="State">How the transaction's write merges with concurrent ones.</param>
+/// <param name="Amendment">The last amendment of a live element, if that is written instead of the payload.</param>
 internal readonly record struct StagedRecord(
-    ReadOnlyMemory<byte> Payload, CounterSum? Counter, long Deadline, Dot Dot, long Created = 0, CounterSum? Added = null, DotState State = DotState.Live)
+    ReadOnlyMemory<byte> Payload, CounterSum? Counter, long Deadline, Dot Dot, long Created = 0, CounterSum? Added = null, DotState State = DotState.Live,
+    ReadOnlyMemory<byte> Amendment = default)
 {
     public static StagedRecord Empty { get; } = new(default, Counter: null, Cell.NoDeadline, default);
 

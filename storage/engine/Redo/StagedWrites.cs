@@ -57,7 +57,7 @@ internal sealed class StagedWrites(SlicedCall call, StagedKey staged, LiveKey li
         }
         else if (staged.Patches is { } patches)
         {
-            call.Patch(Key, type.Kind, patches.Blocks());
+            call.Patch(Key, type.Kind, patches.Changes(), patches.Meaning);
         }
 
         if (staged.Deadline < (replaces ? Cell.NoDeadline : live.Deadline))
@@ -134,6 +134,11 @@ internal sealed class StagedWrites(SlicedCall call, StagedKey staged, LiveKey li
             // A put would be merged with the old payload, and keep its place in insertion order.
             WriteRecord(kind, name, record, removesFirst: record.Created > 0 && !staged.IsReplaced && (existed || isOrdered));
             return;
+        }
+
+        if (!record.Amendment.IsEmpty)
+        {
+            Key.Amend(kind, name, record.Amendment.Span);
         }
 
         // Only a copy of the live key has elements with deadlines. One that is restored includes the increment, which is then skipped.

@@ -99,6 +99,48 @@ public sealed class SlicedTransactionTests : IDisposable
     }
 
     [TestMethod]
+    public void ListElement_ThatIsSet_DoesNotSurviveAConcurrentPop()
+    {
+        _cluster.Run(_cluster.A, "RPUSH l 1 2 3");
+        Commit(["LSET l 0 first", "LSET l 1 early", "LSET l 1 second"], first: true);
+        _cluster.Cut(_cluster.C);
+        _cluster.Run(_cluster.C, "LPOP l");
+        _cluster.WaitUntil(() => ScenarioCluster.Answer(_cluster.B, "LINDEX l 1") == "second", "the elements are set");
+        _cluster.Meet();
+
+        Finish();
+        Assert.AreEqual("second 3", string.Join(' ', ReplyText.Read(_cluster.B.Run("LRANGE", "l", "0", "-1")).Texts));
+    }
+
+    [TestMethod]
+    [DataRow(3000, false)]
+    [DataRow(100_000, false)]
+    [DataRow(100_000, true)]
+    public void Bits_MergeWithThoseOfAPeer_AndTextIsAppendedOnce(int length, bool crashes)
+    {
+        _cluster.Run(_cluster.A, $"SETRANGE own {length} a");
+        _cluster.Run(_cluster.B, $"SETRANGE bits {length} @", $"SETRANGE foreign {length} a", "EXPIRE foreign 500");
+        Commit(["SETBIT bits 1 1", $"SETBIT bits {(length * 8) + 99} 1", "APPEND own b", "SETBIT foreign 1 1", "APPEND foreign b", "APPEND foreign c"]);
+        _cluster.Cut(_cluster.C);
+        _cluster.Run(_cluster.C, "SETBIT bits 2 1", "SETBIT own 1 1");
+        _cluster.WaitUntil(() => _cluster.B.Run("EXISTS", "large") == ":1\r\n", "the strings are written");
+        if (crashes)
+        {
+            _cluster.A.Crash(losesTail: false);
+            _cluster.Start(_cluster.A);
+        }
+
+        _cluster.Meet();
+        Finish();
+        _cluster.Expect("BITCOUNT bits", "4");
+        _cluster.Expect($"GETRANGE own {length} -1", "ab");
+        _cluster.Expect($"GETRANGE foreign {length} -1", "abc");
+        _cluster.Expect("GETRANGE own 0 0", "@");
+        _cluster.Expect("GETRANGE foreign 0 0", "@");
+        Assert.IsGreaterThan(400, ReplyText.Read(_cluster.C.Run("TTL", "foreign")).Number);
+    }
+
+    [TestMethod]
     public void Transaction_ThatFits_StaysOneEntry()
     {
         long entries = _cluster.A.Keyspace.Statistics.JournalEntries;
