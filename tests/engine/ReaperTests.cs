@@ -49,12 +49,14 @@ public sealed class ReaperTests
         Assert.AreEqual(left, runner.Keyspace.KeyCount);
     }
 
+    /// <summary>Keys with one deadline are looked up in the order in which they are scanned.</summary>
     [TestMethod]
-    [DataRow(0)]
-    [DataRow(3)]
-    public async Task Tick_MostKeysOnDiskLongOverdue_ScansInsteadOfLookingUp(int database)
+    [DataRow(0, 100)]
+    [DataRow(3, 100)]
+    [DataRow(0, 1)]
+    public async Task Tick_MostKeysOnDiskLongOverdue_ScansInsteadOfLookingUp(int database, int deadlines)
     {
-        await using KeyspaceRunner runner = Write(database);
+        await using KeyspaceRunner runner = Write(database, deadlines);
         runner.Run("SET stays value");
         runner.Run("SET later value EX 100");
         await runner.Keyspace.ReloadAsync();
@@ -223,13 +225,13 @@ public sealed class ReaperTests
         Assert.IsLessThan(Keys, bytes);
     }
 
-    private static KeyspaceRunner Write(int database = 0)
+    private static KeyspaceRunner Write(int database = 0, int deadlines = 100)
     {
         var runner = new KeyspaceRunner(new StringsModule(), new KeysModule());
         runner.Connection.Database = database;
         for (int i = 0; i < Keys; i++)
         {
-            runner.Run($"SET key:{i} value PX {(i % 100) + 1}");
+            runner.Run($"SET key:{i} value PX {(i % deadlines) + 1}");
         }
 
         return runner;

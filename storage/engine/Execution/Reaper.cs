@@ -187,6 +187,12 @@ internal sealed class Reaper(
             Array.ForEach(group, one => ReapStored(one.Key, one.Row, now));
         }
 
+        if (!_scanPays && due.Count > 0)
+        {
+            // Keys with one deadline are listed by partition. A scan behind their lookups would find them removed, and never catch up.
+            reader.Expired.SkipThrough(due[^1].Key.Partition);
+        }
+
         _scanPays = due is [.., var last] && now - last.Row.Deadline > Limits.ExpiryLagMilliseconds &&
             reader.Expired.Run(StoredName.SpaceOf(last.Key.Name), now, key => ReapStored(key, row: null, now));
         return due.Count > 0 ? due[^1].Row.Deadline : null;

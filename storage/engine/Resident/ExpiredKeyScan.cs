@@ -15,6 +15,9 @@ internal sealed class ExpiredKeyScan(KeyspaceData data, IStore store, KeyReader 
 
     private ulong _cursor;
 
+    /// <summary>Has the next scan start after a partition.</summary>
+    public void SkipThrough(ushort partition) => _cursor = KeyHash.FirstOf(partition + 1) & KeyHash.Last;
+
     /// <summary>Loads the next expired keys of a space, and hands each to <paramref name="remove"/>, which says whether it has gone.</summary>
     /// <returns>Whether it was cheaper than lookups.</returns>
     /// <exception cref="StorageException">The store failed.</exception>
