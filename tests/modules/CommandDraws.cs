@@ -23,8 +23,7 @@ internal sealed class CommandDraws(Random random, params string[] patterns)
             line = line[..open] + parts[random.Next(parts.Length)] + line[(close + 1)..];
         }
 
-        List<string> words =
-            [.. CommandLine.Split(line).Select(word => word == "#" ? $"{++_number}" : word == "%" ? $"{_number - random.Next(8)}" : word)];
+        List<string> words = [.. CommandLine.Split(line).Select(word => string.Concat(word.Select(Expand)))];
         if (words.Count > 2 && random.Next(6) == 0 && !Unspoiled.Contains(words[0]))
         {
             Spoil(words, random.Next(2, words.Count));
@@ -32,6 +31,8 @@ internal sealed class CommandDraws(Random random, params string[] patterns)
 
         return [.. words];
     }
+
+    private string Expand(char letter) => letter == '#' ? $"{++_number}" : letter == '%' ? $"{_number - random.Next(8)}" : $"{letter}";
 
     private void Spoil(List<string> words, int at)
     {
