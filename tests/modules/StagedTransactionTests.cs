@@ -47,12 +47,18 @@ public sealed class StagedTransactionTests
             "(STRLEN|BITCOUNT|BITCOUNT) (a|b)", "GETRANGE (a|b) (1020 1030|65530 65545|69999 70012|-9 -1)", "(BITOP NOT|COPY|RENAME) (a b|b a)", "(DEL|INCR|PERSIST) (a|b)",
             "(SET|PEXPIRE) (a|b) #000",
         ], "GET"),
+        ["series"] = (
+        [
+            "TS.ADD (a|b) (#00|%00|%|#00) (%|#.25) (|ON_DUPLICATE SUM)", "TS.MADD a #00 1 b #00 2 a %50 3", "TS.INCRBY (a|b) 1 TIMESTAMP #00", "TS.DEL (a|b) (%00 %99|0 %0|%00 +)",
+            "TS.(RANGE|REVRANGE) (a|b) (-|%0) + (|COUNT 2|AGGREGATION sum 500)", "TS.GET (a|b) (|LATEST)", "TS.(CREATE|ALTER) (a|b) (RETENTION (0|9000)|LABELS n %)",
+            "TS.(CREATERULE a b AGGREGATION sum 300|DELETERULE a b)", "((COPY|RENAME) (a b|b a)|DEL (a|b)|PEXPIRE (a|b) #000|PERSIST a)",
+        ], "DUMP"),
         ["large"] = (
         [
             "(SADD (s|t)|SREM (s|t)|RPUSH l|LPUSH l|LREM l 0|ZREM z|HDEL h) (%|7|150)", "(ZADD z|ZINCRBY z|HSET h|HINCRBY h) (%|7) (%|7|150)", "HEXPIRE h #0 FIELDS 1 (7|%)",
             "(SUNIONSTORE|SINTERSTORE|SDIFFSTORE) (s|t|d) (s|t) (s|t|d)", "ZUNIONSTORE (z|d) 2 z (s|d)", "ZRANGESTORE (z|d) z 3 -3", "SORT (l|s) STORE (l|d)",
             "(LTRIM l|ZREMRANGEBYRANK z) (20 -2|3 40)", "(LRANGE l|ZRANGE z|ZREVRANGE z|ZRANGE d) (% %|-3 -1)", "(ZRANK z|LINDEX l|LPOS l|HGET h) (%|7|150)", "LSET l % #",
-            "(ZREMRANGEBYRANK z|LTRIM l|ZRANGE z|ZREVRANGE z) (#0 2#0|1#0 1#9|-2#0 -1#)", "(LPOP l|RPOP l|ZPOPMIN z|ZPOPMAX z) (1|1#0)", "HINCRBY h 7 1", "HPERSIST h FIELDS 1 7",
+            "(ZREMRANGEBYRANK z|LTRIM l|ZRANGE z|ZREVRANGE z) (# -#|90 290|-300 -200|200 210)", "(LPOP l|RPOP l|ZPOPMIN z|ZPOPMAX z) (1|100)", "HINCRBY h 7 1", "HPERSIST h FIELDS 1 7",
             "(COPY|RENAME) (s|l|z|h|x) d", "(EXPIRE (s|l|z|h|x|d) (#00|5000)|PERSIST (s|l|z))", "(XTRIM x MAXLEN (#|100) (|DELREF)|XADD x * f v|XRANGE x - + COUNT 2|XACK x g 1-%)",
         ], "TYPE"),
     };
@@ -60,7 +66,7 @@ public sealed class StagedTransactionTests
     public static IEnumerable<(string Family, int Seed, bool IsInCluster)> Runs =>
         from family in Families.Keys.Concat(["core", "streams", "arrays"])
         from seed in Enumerable.Range(1, TestSize.Of(2, whenLong: 80))
-        select (family, seed, seed % 2 == 0 && family != "streams");
+        select (family, seed, seed % 2 == 0 && family is not ("streams" or "series"));
 
     [TestMethod]
     [DynamicData(nameof(Runs))]
@@ -356,7 +362,7 @@ public sealed class StagedTransactionTests
     }
 
     [TestMethod]
-    [DataRow("TS.ADD series 1 1", "")]
+    [DataRow("FLUSHALL", "")]
     [DataRow("GET n", "archive")]
     [DataRow("GET n", "replica")]
     public async Task Transaction_ThatCannotBeStaged_RunsOnceInMemory(string command, string obstacle)
@@ -394,18 +400,19 @@ public sealed class StagedTransactionTests
 
     [TestMethod]
     [DataRow("TS.ADD k 5 1.5", "TS.RANGE k - +; TS.GET k; EXPIRE k 90")]
-    [DataRow("TS.ADD k 5 1.5", "TS.INFO k; SET k v")]
+    [DataRow("TS.ADD k 5 1.5", "TS.GET k; SET k v")]
     public async Task Type_ThatCannotBeStaged_CanBeReadAndDeleted(string fill, string commands)
     {
         await using KeyspaceRunner plain = Open(new RunnerSettings());
         await using KeyspaceRunner node = Open(Small);
+        plain.Cluster.IsAlone = node.Cluster.IsAlone = false;
         Fill(plain, fill, 1);
         Fill(node, fill, 1);
         string[][] transaction = Split($"{commands}; TYPE k; TTL k");
 
         string expected = plain.Connection.RunTransaction([["EXISTS", "k"], .. transaction]);
 
-        Assert.AreEqual(expected, node.Connection.RunTransaction([["SLICES", "none"], .. transaction]));
+        Assert.AreEqual(expected, node.Connection.RunTransaction([["SLICES", "overflow"], .. transaction]));
         Assert.AreEqual(plain.Run("DUMP k") + plain.Run("TTL k"), node.Run("DUMP k") + node.Run("TTL k"));
     }
 
@@ -452,7 +459,7 @@ public sealed class StagedTransactionTests
 
     private static KeyspaceRunner Open(RunnerSettings settings)
     {
-        var node = new KeyspaceRunner(settings, new SortedStore(), [.. ModuleSet.Create(new FakeTimeProvider()), new SlicesModule()]);
+        var node = new KeyspaceRunner(settings, new SortedStore(), [.. ModuleSet.Create(new FakeTimeProvider()), new SlicesModule(), new FlushModule()]);
         node.Keyspace.EnabledEvents |= KeyspaceEvents.Subkeys | KeyspaceEvents.Overwritten | KeyspaceEvents.TypeChanged;
         return node;
     }
@@ -494,10 +501,7 @@ public sealed class StagedTransactionTests
 
         public string Name => "slices";
 
-        public void Register(IModuleRegistry registry) => registry.AddCommands(
-            "slices",
-            new CommandSpec("SLICES", 2, CommandFlags.Write, KeySpec.One, Run),
-            new CommandSpec("DBSIZE", 1, CommandFlags.ReadOnly, KeySpec.None, static (in call) => Reply.Integer(call.Keyspace.CountClusterKeys(call.Database))));
+        public void Register(IModuleRegistry registry) => registry.AddCommands("slices", new CommandSpec("SLICES", 2, CommandFlags.Write, KeySpec.One, Run));
 
         private Reply Run(in CommandCall call) => call.Keyspace.TryRunInSlices() ? Reply.None
             : !call.Keyspace.IsSliced && call.Args[1].StartsWith("overflow"u8) && _overflowed.Add(Encoding.ASCII.GetString(call.Args[1]))

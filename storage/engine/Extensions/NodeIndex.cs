@@ -3,6 +3,7 @@ using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Hosting;
 using Marekvs.Abstractions.Records;
 using Marekvs.Storage.Engine.Execution;
+using Marekvs.Storage.Engine.Redo;
 using Marekvs.Storage.Engine.Subscribers;
 
 namespace Marekvs.Storage.Engine.Extensions;
@@ -43,14 +44,15 @@ internal sealed class NodeIndex(ChangeSubscriptions subscriptions, ChangeSubscri
 
     public HashSet<byte[]>? PendingKeys(KeyspaceCall call, out int space)
     {
-        if (call is not EngineCall running)
+        if (call is StagedKeyspace staged)
         {
-            // A staged transaction cannot list keys.
-            call.RunElsewhere();
-            space = 0;
-            return null;
+            int found = 0;
+            HashSet<byte[]> names = staged.Listing.WithWritten(live => PendingKeys(live, out found));
+            space = found;
+            return names;
         }
 
+        var running = (EngineCall)call;
         int own = space = StoredName.SpaceOf(running.NameOf([]));
         List<byte[]> stored = [.. running.Effects.Touched.Where(entry => StoredName.SpaceOf(entry.Name) == own).Select(static entry => entry.Name)];
         for (ushort partition = 0; partition < Limits.Partitions; partition++)

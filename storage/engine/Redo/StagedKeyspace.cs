@@ -49,6 +49,8 @@ internal abstract class StagedKeyspace(SlicedCall live) : KeyspaceCall
 
     public override long KeyCount => throw new NotStageableException();
 
+    public StagedListing Listing => new(live, _slots);
+
     protected SlicedCall Live => live;
 
     /// <summary>The stored names of the keys that have been opened.</summary>
@@ -56,8 +58,6 @@ internal abstract class StagedKeyspace(SlicedCall live) : KeyspaceCall
 
     /// <summary>The innermost command that is running.</summary>
     protected StagedStep Step { get; set; } = new(Depth: 0);
-
-    private StagedListing Listing => new(live, _slots);
 
     public override void RenewDot() => live.RenewDot();
 

@@ -1,4 +1,5 @@
 using Marekvs.Abstractions.Records;
+using Marekvs.Storage.Engine.Execution;
 
 namespace Marekvs.Storage.Engine.Redo;
 
@@ -69,6 +70,15 @@ internal sealed class StagedListing(SlicedReads live, IReadOnlyDictionary<byte[]
         }
         while (cursor != 0 && first is null);
         return first;
+    }
+
+    /// <summary>Adds the written keys to some live ones.</summary>
+    /// <param name="list">Lists those by the names that clients use; null if its call has to run again.</param>
+    public HashSet<byte[]> WithWritten(Func<EngineCall, HashSet<byte[]>?> list)
+    {
+        HashSet<byte[]> names = live.ReadKeyspace(list)!;
+        names.UnionWith(OpenedIn(live.Database!.Value).Where(static slot => slot.Top != slot.Live).Select(static slot => StoredName.ForClients(slot.Name).ToArray()));
+        return names;
     }
 
     private StagedSlot[] Created() => [.. OpenedIn(live.Database!.Value).Where(static slot => slot.IsCreated)];

@@ -104,6 +104,8 @@ internal sealed class StagedWrites(SlicedCall call, StagedKey staged, LiveKey li
 
     private void WriteElements(KeyType type)
     {
+        // A dependent record may be replaced by one of another name, and must not exist beside it.
+        WriteRemovals(type.Kinds.Where(static kind => kind.IsDependent));
         foreach (RecordKind kind in IndependentFirst(type))
         {
             List<byte[]>? order = kind.InsertionOrderMax > 0 && staged.HasRows ? staged.ListInserted(kind) : null;
@@ -116,8 +118,13 @@ internal sealed class StagedWrites(SlicedCall call, StagedKey staged, LiveKey li
             }
         }
 
-        // Removals come last, so that the key exists throughout.
-        foreach (RecordKind kind in staged.IsReplaced ? [] : type.Kinds)
+        // These come last, so that the key exists throughout.
+        WriteRemovals(type.Kinds.Where(static kind => !kind.IsDependent));
+    }
+
+    private void WriteRemovals(IEnumerable<RecordKind> kinds)
+    {
+        foreach (RecordKind kind in staged.IsReplaced ? [] : kinds)
         {
             foreach ((byte[] name, _) in staged.RowsOf(kind).Where(static element => element.Row.Weight < 0))
             {

@@ -73,10 +73,10 @@ public sealed class CommandMemoryTests
         CaseFile.Sections.Single(one => one.Name == section), Dataset.All.Single(data => data.Name == dataset), offends: false);
 
     /// <summary>The first holds what it reads in a list of its own. The second reads nothing and leaves one small key, so only its
-    /// undo steps and its journal entry are large. A time series keeps it from running in slices.</summary>
+    /// undo steps and its journal entry are large. SWAPDB keeps it from running in slices.</summary>
     [TestMethod]
     [DataRow("local all = {} for i = 0, 299 do all[i] = redis.call('LINDEX', 'list', i) end return 1")]
-    [DataRow("redis.call('TS.ADD', 'planted', 1, 1) for i = 0, 299 do redis.call('SET', 'new', ARGV[1]) end return 1")]
+    [DataRow("redis.call('SWAPDB', 2, 3) for i = 0, 299 do redis.call('SET', 'new', ARGV[1]) end return 1")]
     public Task Measurement_PlantedOffender_IsCaught(string script) =>
         CheckAsync(new("planted", [], [new($"EVAL \"{script}\" 0 #0", "1")]), Dataset.All[1], offends: true);
 

@@ -66,6 +66,30 @@ public sealed class TimeSeriesExchangeTests
         AssertSame(writer, reader);
     }
 
+    /// <summary>It splits, cuts and replaces more chunks than one slice holds.</summary>
+    [TestMethod]
+    public async Task Replica_GetsAScriptThatRunsInSlices()
+    {
+        await using TestNode master = await TestNode.StartAsync(Modules);
+        await using TestNode replica = await TestNode.StartAsync(Modules);
+        using RedisConnection writer = master.Connect();
+        using RedisConnection reader = replica.Connect();
+        writer.Do([.. Before, "TS.ALTER raw RETENTION 0", "EVAL \"for i = 1, 30000 do redis.call('TS.ADD', 'raw', i * 20, math.sin(i)) end\" 0"]);
+        reader.Do($"REPLICAOF 127.0.0.1 {master.Server.RespEndPoint!.Port}");
+        await reader.CatchUpAsync(writer);
+        writer.Do("CONFIG SET maxmemory 1mb");
+        long entries() => long.Parse(Replicas.TestMaster.Info(writer, "journal_entries"), CultureInfo.InvariantCulture);
+        long before = entries();
+
+        writer.Do("EVAL \"for i = 1, 600 do redis.call('TS.DEL', 'raw', i * 1000, i * 1000 + 300) " +
+            "for j = 1, 5 do redis.call('TS.ADD', 'raw', i * 1000 + j * 101, math.cos(i * j)) end end\" 0");
+        await reader.CatchUpAsync(writer);
+
+        Assert.IsGreaterThan(before + 1, entries());
+        Assert.AreEqual("1", writer.Info("sync_full"));
+        Assert.AreEqual(writer.Run(Reads[0]), reader.Run(Reads[0]));
+    }
+
     [TestMethod]
     public async Task Import_KeepsSamplesLabelsAndRules()
     {

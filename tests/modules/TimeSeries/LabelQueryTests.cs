@@ -40,10 +40,15 @@ public sealed class LabelQueryTests : IAsyncDisposable
     }
 
     [TestMethod]
-    public void Query_BesideACommandThatAsksForSlices_RunsInMemory()
+    public void Query_BesideACommandThatAsksForSlices_SeesTheTransaction()
     {
         _node.Given($"SADD large {string.Join(' ', Enumerable.Range(0, 20_000))}");
-        Assert.AreEqual("[1, 1, [a, b]]", InTransaction("COPY large copy", "DEL c", "TS.QUERYINDEX kind=heat"));
+        long entries = _node.Runner.Keyspace.Statistics.JournalEntries;
+
+        Assert.AreEqual("[1, 1, OK, [a, b, new]]", InTransaction("COPY large copy", "DEL c", "TS.CREATE new LABELS kind heat", "TS.QUERYINDEX kind=heat"));
+
+        Assert.IsGreaterThan(entries + 1, _node.Runner.Keyspace.Statistics.JournalEntries);
+        _node.Expect("[a, b, new]", "TS.QUERYINDEX kind=heat");
     }
 
     [TestMethod]
