@@ -227,6 +227,19 @@ public sealed class StagedTransactionTests
     }
 
     [TestMethod]
+    [DataRow("SETRANGE k 70000 x", "STRLEN k")]
+    [DataRow("DEL k", "SET k v")]
+    public async Task Bitfield_ThatChangesNoBit_StillExtendsTheString(string before, string inside)
+    {
+        await using KeyspaceRunner node = Open(Small);
+        node.Run(before);
+
+        node.Connection.RunTransaction(Split($"SLICES none; {inside}; BITFIELD k INCRBY u8 800000 0"));
+
+        Assert.AreEqual(":100001\r\n", node.Run("STRLEN k"));
+    }
+
+    [TestMethod]
     public async Task Value_WhoseDeadlineHasPassed_IsAbsentAtOnce()
     {
         await using KeyspaceRunner node = Open(Small);

@@ -64,6 +64,12 @@ internal sealed class StagedPatches(ScratchNodes nodes, int length, Func<int, in
 
     public void Write(int offset, ReadOnlySpan<byte> bytes, PatchKind meaning)
     {
+        if (bytes.IsEmpty && offset > Length)
+        {
+            // Only blocks are handed on, so one has to mark the new end.
+            Write(offset - 1, [0], meaning);
+        }
+
         Length = Math.Max(Length, offset + bytes.Length);
         Meaning = meaning == PatchKind.Bits ? Meaning : meaning;
         while (!bytes.IsEmpty)
