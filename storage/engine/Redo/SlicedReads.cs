@@ -6,7 +6,7 @@ using Marekvs.Storage.Engine.Resident;
 
 namespace Marekvs.Storage.Engine.Redo;
 
-/// <summary>A key of a sliced command has expired or was deleted by a peer while it was read. The handler starts over.</summary>
+/// <summary>A key of a sliced command has expired, or a peer has deleted or changed it, while it was read. The handler starts over.</summary>
 internal sealed class KeyVanishedException : Exception;
 
 /// <summary>The reading half of <see cref="SlicedCall"/>: each read locks one key briefly and copies its result.</summary>
@@ -72,9 +72,9 @@ internal abstract class SlicedReads(SliceServices services, SliceRunner slices, 
         }
 
         slices.Reserve(StoredName.ForClients(stored).ToArray());
+        KeyWatch? watch = null;
         if (!IsAlone)
         {
-            KeyWatch? watch = null;
             slices.Read(stored, (call, live) =>
             {
                 if (watch is null && (watch = call.Watch(live)) is not null)
@@ -84,7 +84,9 @@ internal abstract class SlicedReads(SliceServices services, SliceRunner slices, 
             });
         }
 
-        return OpenStored(stored);
+        Key key = OpenStored(stored);
+        HandleOf(key).Watch = watch;
+        return key;
     }
 
     /// <summary>Tells whether a watched key has changed. If not, it will not until the command has ended.</summary>
@@ -242,7 +244,9 @@ internal abstract class SlicedReads(SliceServices services, SliceRunner slices, 
             type = live.Type;
             work(call, live);
         });
-        if (key.IsReserved && type != key.Type)
+
+        // Ranks of two versions of a key could send a walk of its staged rows backwards, again and again.
+        if ((key.IsReserved && type != key.Type) || key.Watch?.IsChanged == true)
         {
             throw new KeyVanishedException();
         }
@@ -261,6 +265,8 @@ internal abstract class SlicedReads(SliceServices services, SliceRunner slices, 
         public bool IsReserved => isReserved;
 
         public VersionVector? Applied { get; init; }
+
+        public KeyWatch? Watch { get; set; }
 
         public KeyType? Type { get; set; }
 
