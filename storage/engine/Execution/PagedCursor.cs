@@ -9,7 +9,7 @@ namespace Marekvs.Storage.Engine.Execution;
 /// will run again.
 /// </summary>
 /// <remarks>The store is not read within <see cref="ResidentRanges"/>. The first page that a writing call reads from an end becomes
-/// such a range, because the next pop will need it too.</remarks>
+/// such a range, because the next pop will need it too. So does a long run of removed rows that a walk has passed.</remarks>
 internal sealed class PagedCursor : RecordCursor
 {
     /// <summary>A larger page is not loaded into the collection.</summary>
@@ -39,6 +39,10 @@ internal sealed class PagedCursor : RecordCursor
     // The elements that the caller expects from the next page of the store; null if it has not said, 0 after that page.
     private long? _expected;
 
+    // The last visible element, or the bound at which the walk began, and the removed rows since.
+    private (byte[] Suffix, bool IsPassed) _runStart;
+    private int _removedRows;
+
     // A forward walk reads no page from here on.
     private byte[]? _end;
 
@@ -52,7 +56,7 @@ internal sealed class PagedCursor : RecordCursor
         _isAdopting = isFromEnd && (call.IsReading
             ? !call.Direct.IsActive && call.KindOf(tag) is { IsScannedOften: true }
             : !(call.Direct.IsActive && (call.Slicing == Slicing.Elements || call.Pages.IsMedium(entry))));
-        _place = (bound, IsPassed: false);
+        _place = _runStart = (bound, IsPassed: false);
     }
 
     public override byte[] Suffix => _suffix;
@@ -146,7 +150,24 @@ internal sealed class PagedCursor : RecordCursor
         }
 
         _place = (_suffix, IsPassed: true);
+        if (_state.IsVisible)
+        {
+            EndRemovedRun();
+        }
+
         return true;
+    }
+
+    /// <summary>A page is examined only once, but a script may go on to remove its rows one by one.</summary>
+    private void EndRemovedRun()
+    {
+        if (_removedRows >= ResidentRanges.DeletedRowsMin && _call.Needs.IsEmpty)
+        {
+            byte[] start = _runStart.IsPassed && !_reverse ? [.. _runStart.Suffix, 0] : _runStart.Suffix;
+            _entry.Elements!.ResidentRanges.Add(_reverse ? [.. _suffix, 0] : start, _reverse ? start : _suffix);
+        }
+
+        (_runStart, _removedRows) = (_place, 0);
     }
 
     /// <summary>Moves to the next record within the bounds of a page.</summary>
@@ -178,6 +199,7 @@ internal sealed class PagedCursor : RecordCursor
         }
 
         _row += order < 0 ? 0 : _reverse ? -1 : 1;
+        _removedRows += order < 0 || _state.IsVisible ? 0 : 1;
         return true;
     }
 
