@@ -56,8 +56,8 @@ public sealed class MemoryLimitTests
         Assert.AreEqual(1, client.Call("COPY", "huge", "copy").Integer);
         Assert.AreEqual(1, client.Call("EVAL", "return redis.call('COPY', KEYS[1], KEYS[2])", "2", "huge", "staged copy").Integer);
 
-        // A script that counts the keys cannot run in slices.
-        RespReply reply = client.Call("EVAL", "redis.call('DBSIZE') return redis.call('COPY', KEYS[1], KEYS[2])", "2", "huge", "second copy");
+        // A script that swaps databases cannot run in slices.
+        RespReply reply = client.Call("EVAL", "redis.call('SWAPDB', 2, 3) return redis.call('COPY', KEYS[1], KEYS[2])", "2", "huge", "second copy");
         Assert.AreEqual(hasLimit, reply.IsError, reply.ToString());
     }
 

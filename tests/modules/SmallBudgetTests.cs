@@ -121,7 +121,7 @@ public sealed class SmallBudgetTests
         Assert.AreEqual(":1\r\n", runner.Run("HLEN h"));
     }
 
-    /// <summary>Each item occurs twice, so spilled pages are read back. With <c>KEYS</c>, the script cannot run in slices.</summary>
+    /// <summary>Each item occurs twice, so spilled pages are read back. With <c>FLUSHDB</c>, the script cannot run in slices.</summary>
     [TestMethod]
     [DataRow("BF.RESERVE k 0.01 1000000", "BF.MADD k", "")]
     [DataRow("CF.RESERVE k 100000", "CF.INSERT k ITEMS", "")]
@@ -130,7 +130,8 @@ public sealed class SmallBudgetTests
     public Task Sketch_AfterALargeBatch_MatchesOneInMemory(string create, string add, string suffix)
     {
         string command = $"{add} {string.Join(' ', Enumerable.Range(0, 2000).Select(i => $"{i % 1000}{suffix}"))}";
-        return AssertSameAsync([create, command, "DUMP k", "DEL k", create, $"EVAL \"redis.call('KEYS', '') return redis.call(unpack(ARGV))\" 1 k {command}", "DUMP k"]);
+        string script = $"redis.call('FLUSHDB') redis.call('{create.Replace(" ", "', '", StringComparison.Ordinal)}') return redis.call(unpack(ARGV))";
+        return AssertSameAsync([create, command, "DUMP k", $"EVAL \"{script}\" 1 k {command}", "DUMP k"]);
     }
 
     /// <summary>The keys are combined in groups, over several passes. The scores would show any change in the order of additions.</summary>

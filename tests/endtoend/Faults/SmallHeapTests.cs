@@ -67,7 +67,7 @@ public sealed class SmallHeapTests
         Console.WriteLine($"{_refused} commands refused");
     }
 
-    /// <summary><c>DBSIZE</c> keeps them in memory. Without it they run in slices, and succeed.</summary>
+    /// <summary><c>SWAPDB</c> keeps them in memory. Without it they run in slices, and succeed.</summary>
     [TestMethod]
     public async Task StoreInAScriptOrTransaction_MoreThanTheHeap_IsRefusedWithoutEffect()
     {
@@ -83,9 +83,9 @@ public sealed class SmallHeapTests
         client.Call("SET", "union", "old");
 
         const string Script = "redis.call('INCR', 'before') redis.pcall('SUNIONSTORE', 'union', 'set') redis.call('INCR', 'after')";
-        Assert.AreEqual(OutOfMemory, client.Call("EVAL", $"redis.call('DBSIZE') {Script}", "0").Text);
+        Assert.AreEqual(OutOfMemory, client.Call("EVAL", $"redis.call('SWAPDB', 2, 3) {Script}", "0").Text);
         client.Call("MULTI");
-        client.Call("DBSIZE");
+        client.Call("SWAPDB", "2", "3");
         client.Call("INCR", "before");
         client.Call("SUNIONSTORE", "union", "set");
         Assert.AreEqual(OutOfMemory, client.Call("EXEC").Text);
