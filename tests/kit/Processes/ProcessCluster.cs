@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.IO.Compression;
 using System.Net;
 using System.Net.Sockets;
 using Marekvs.Abstractions;
@@ -58,9 +59,10 @@ public sealed class ProcessCluster : IDisposable
     /// <param name="assembly">An earlier version of the node; null: the one built beside the tests.</param>
     /// <param name="isPatient">Whether a node that stands still stays connected and a member, so that what holds among
     /// connected nodes holds on a slow machine. One that is killed loses its connections, but never counts as down.</param>
+    /// <param name="directories">A ZIP file with the data directory of each node; null: they start empty.</param>
     public static async Task<ProcessCluster> StartAsync(
         int count, string secret = "", Dictionary<string, string>? settings = null, NodeNetwork? network = null,
-        bool showsLogs = true, string? assembly = null, bool isPatient = false)
+        bool showsLogs = true, string? assembly = null, bool isPatient = false, string[]? directories = null)
     {
         var variables = new Dictionary<string, string>(settings ?? []) { ["MAREKVS_CLUSTER_SECRET"] = secret };
         if (isPatient)
@@ -71,7 +73,7 @@ public sealed class ProcessCluster : IDisposable
         var cluster = new ProcessCluster(variables, network, showsLogs, assembly ?? BuiltFiles.HostAssembly);
         try
         {
-            await Task.WhenAll(Enumerable.Range(0, count).Select(_ => cluster.AddAsync()));
+            await Task.WhenAll(Enumerable.Range(0, count).Select(i => cluster.AddAsync(directory: directories?[i])));
             await cluster.WaitForMembersAsync(count);
             return cluster;
         }
@@ -85,9 +87,15 @@ public sealed class ProcessCluster : IDisposable
     /// <summary>Starts one more node and waits until it listens.</summary>
     /// <param name="settings">Variables of this node only.</param>
     /// <param name="within">How long it may take, if not as long as usual.</param>
-    public async Task<NodeProcess> AddAsync(IReadOnlyDictionary<string, string>? settings = null, TimeSpan? within = null)
+    /// <param name="directory">A ZIP file with its data directory; null: it starts empty.</param>
+    public async Task<NodeProcess> AddAsync(IReadOnlyDictionary<string, string>? settings = null, TimeSpan? within = null, string? directory = null)
     {
         var data = new TemporaryDirectory();
+        if (directory is not null)
+        {
+            ZipFile.ExtractToDirectory(directory, data.Path);
+        }
+
         NodeSettings usual = SettingsOf(Nodes.Count + 1, data, settings ?? new Dictionary<string, string>());
         var node = NodeProcess.Begin(usual with { ReadyWithin = within ?? usual.ReadyWithin });
         _directories.Add(node, data);
