@@ -1,11 +1,16 @@
 namespace Marekvs.Testing;
 
-/// <summary>Selects seed ranges, rounds and data sizes: small ones by default, large ones with <c>MAREKVS_TEST_LONG=1</c>.
-/// Assertions are the same for both.</summary>
+/// <summary>Selects seed ranges, rounds and data sizes by the <see cref="Tier"/> of the run. Assertions are the same for all.</summary>
 public static class TestSize
 {
-    private static readonly bool IsLong = Environment.GetEnvironmentVariable("MAREKVS_TEST_LONG") == "1";
-
     /// <summary>The value for this run.</summary>
-    public static T Of<T>(T normal, T whenLong) => IsLong ? whenLong : normal;
+    public static T Of<T>(T normal, T whenLong) => Of(normal, normal, whenLong);
+
+    /// <inheritdoc cref="Of{T}(T, T)"/>
+    public static T Of<T>(T quick, T integration, T whenLong) => Tier.Selected switch
+    {
+        Tier.Quick => quick,
+        Tier.Integration => integration,
+        _ => whenLong,
+    };
 }
