@@ -48,7 +48,7 @@ spec:
       containers:
         - name: operator
           image: marekvs-operator:0.1.0
-          # Backups and restores run --image, which is to be the same.
+          # Restores of node backups run --image, which is to be the same.
           args: [--in-cluster, --namespace, $(POD_NAMESPACE), --identity, $(POD_NAME), --image, "marekvs-operator:0.1.0"]
           env:
             - name: POD_NAME

@@ -9,7 +9,7 @@ namespace Marekvs.Operator.Tests;
 [TestClass]
 public sealed class BackupTests : ModelTest
 {
-    private const string All = "backup 1, backup 2, backup 3, backup 4 and keep 7";
+    private const string Backup = "backup 1 and keep 7";
 
     private static readonly BackupsSpec Never = new(new(ClaimName: "backups"));
     private static readonly BackupsSpec Once = Never with { Request = "now" };
@@ -23,8 +23,8 @@ public sealed class BackupTests : ModelTest
         World.Time.Advance(TimeSpan.FromDays(9));
         await World.SettleAsync();
 
-        Assert.AreEqual($"{All}, remove 4", History);
-        Assert.MatchesRegex(@"^marekvs-\d+/20000101-\d{6}$", World.Cluster.Status!.Backups!.Last!.Name);
+        Assert.AreEqual($"{Backup}, remove 4", History);
+        Assert.MatchesRegex(@"^marekvs-\d+/20000101T\d{6}Z$", World.Cluster.Status!.Backups!.Last!.Name);
         Assert.IsEmpty(World.Store.All<V1Job>());
     }
 
@@ -34,23 +34,23 @@ public sealed class BackupTests : ModelTest
         await World.SettleAsync(spec => spec with { Backups = Never with { EveryHours = 6 }, Size = 3 });
         World.Time.Advance(TimeSpan.FromHours(5));
         await World.SettleAsync();
-        Assert.AreEqual("remove 4, backup 1, backup 2, backup 3 and keep 7", History);
+        Assert.AreEqual($"remove 4, {Backup}", History);
 
         World.Time.Advance(TimeSpan.FromHours(1));
-        await World.RunUntilAsync("Backing up node 2");
+        await World.RunUntilAsync("Backing up to");
         Assert.AreEqual("True", World.Cluster.Status!.Conditions.Single().Status);
     }
 
     [TestMethod]
     public async Task Backup_WhileANodeIsLost_Waits()
     {
-        World.Ask(spec => spec with { Backups = Once });
-        await World.RunUntilAsync("Backing up node 2");
         Nodes.Lost.Add(4);
+        World.Ask(spec => spec with { Backups = Once });
         await AssertStaysAsync("node 4 does not answer");
+        Assert.AreEqual("", History);
         Nodes.Lost.Clear();
         await World.SettleAsync();
-        Assert.AreEqual(All, History);
+        Assert.AreEqual(Backup, History);
     }
 
     [TestMethod]
@@ -59,13 +59,13 @@ public sealed class BackupTests : ModelTest
         Nodes.JobFailure = "No space left on device\n";
         World.Ask(spec => spec with { Backups = Once, Size = 5 });
         await AssertStaysAsync("but the last backup failed: No space left on device");
-        Assert.AreEqual("backup 1, start 5", History);
+        Assert.AreEqual($"{Backup}, start 5", History);
         Assert.AreEqual("Warning", World.Store.All<Corev1Event>().Single(told => told.Reason == "BackupFailed").Type);
 
         Nodes.JobFailure = null;
         World.Time.Advance(Backups.RetryAfter);
         await World.SettleAsync();
-        Assert.EndsWith("backup 5 and keep 7", History);
+        Assert.AreEqual($"{Backup}, start 5, {Backup}", History);
     }
 
     [TestMethod]
@@ -74,7 +74,7 @@ public sealed class BackupTests : ModelTest
         World.Jobs.Warning = "older backups were not deleted";
         await World.SettleAsync(spec => spec with { Backups = Once });
         Assert.EndsWith($"is complete, but {World.Jobs.Warning}", World.Store.All<Corev1Event>().Single(item => item.Type == "Warning").Message);
-        Assert.AreEqual(All, History);
+        Assert.AreEqual(Backup, History);
     }
 
     [TestMethod]
@@ -85,13 +85,9 @@ public sealed class BackupTests : ModelTest
 
         World.Jobs.Obstacle = "no such claim";
         World.Ask(spec => spec with { Backups = Once });
-        await AssertStaysAsync("Backing up node 1");
+        await AssertStaysAsync("Backing up to");
         World.Time.Advance(Backups.StartWithin);
         await AssertStaysAsync("last backup failed: its Job did not start: no such claim");
-
-        Nodes.Distort = report => report with { Store = new(5L << 30) };
-        World.Time.Advance(Backups.RetryAfter);
-        await AssertStaysAsync("node 1 has no room for a backup");
         Assert.AreEqual("", History);
     }
 
@@ -112,7 +108,7 @@ public sealed class BackupTests : ModelTest
         World.Store.Delete(MarekvsCluster.Plural, World.Name);
         await World.RunUntilAsync(() => IsGone);
 
-        Assert.AreEqual($"{All}, {All}", History);
+        Assert.AreEqual($"{Backup}, {Backup}", History);
         Assert.IsEmpty(World.Store.All<V1StatefulSet>());
         Assert.HasCount(4, World.Store.All<V1PersistentVolumeClaim>());
         Assert.StartsWith("Deleting after the backup marekvs-", World.Store.All<Corev1Event>()[^1].Message);

@@ -57,7 +57,7 @@ public sealed class BootstrapTests : ModelTest
     }
 
     [TestMethod]
-    public async Task Cluster_ThatAnEarlierOperatorRestored_IsEstablishedAndGetsNoLabel()
+    public async Task RestoredCluster_WhoseConfigMapIsLost_IsEstablishedAndGetsNoLabel()
     {
         await World.SettleAsync();
         World.Store.Remove<V1ConfigMap>("marekvs-bootstrap");

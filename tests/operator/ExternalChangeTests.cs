@@ -7,7 +7,7 @@ using Marekvs.Testing;
 
 namespace Marekvs.Operator.Tests;
 
-/// <summary>Objects that a person, Kubernetes or an earlier operator left in a state that this operator would not create.</summary>
+/// <summary>Objects that a person or Kubernetes left in a state that this operator would not create.</summary>
 [TestClass]
 public sealed class ExternalChangeTests : ModelTest
 {
@@ -74,16 +74,6 @@ public sealed class ExternalChangeTests : ModelTest
         };
         await World.SettleAsync(spec => spec with { Version = "0.2.0" });
         Assert.DoesNotContain("externally", World.Log.ToString());
-    }
-
-    [TestMethod]
-    public async Task Budget_OfAnEarlierOperator_ComesToAllowEvictingUnreadyPods()
-    {
-        V1PodDisruptionBudget budget = World.Store.All<V1PodDisruptionBudget>().Single();
-        budget.Spec.UnhealthyPodEvictionPolicy = null;
-        World.Store.Put(budget);
-        await World.SettleAsync();
-        Assert.AreEqual("AlwaysAllow", World.Store.All<V1PodDisruptionBudget>().Single().Spec.UnhealthyPodEvictionPolicy);
     }
 
     [TestMethod]

@@ -133,7 +133,7 @@ public sealed class FailureTests : ModelTest
         await World.SettleAsync(spec => spec with { Size = 4, Version = "0.2.0", Backups = new(new("backups"), Request: "now") });
 
         Assert.AreEqual(
-            "remove 4, backup 1, backup 2, backup 3 and keep 7, stop 3, start 3, stop 2, start 2, stop 1, start 1, start 4", History);
+            "remove 4, backup 1 and keep 7, stop 3, start 3, stop 2, start 2, stop 1, start 1, start 4", History);
         Assert.HasCount(2, World.Store.All<V1Service>());
         Assert.Contains("failed: away", World.Log.ToString());
     }

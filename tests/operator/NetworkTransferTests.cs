@@ -4,7 +4,7 @@ using Marekvs.Operator.Tests.Doubles;
 
 namespace Marekvs.Operator.Tests;
 
-/// <summary>Backups and restores of nodes that have <c>marekvs backup</c>.</summary>
+/// <summary>Jobs that run <c>marekvs backup</c> and <c>marekvs restore</c>.</summary>
 [TestClass]
 public sealed class NetworkTransferTests : ModelTest
 {
@@ -44,7 +44,6 @@ public sealed class NetworkTransferTests : ModelTest
     [TestMethod]
     public async Task Backup_IsOneJob_AndNodesArchiveBesideIt()
     {
-        Nodes.Distort = report => report with { Backup = new() };
         await World.SettleAsync(spec => spec with { Restore = null, Backups = new(Claim, Request: "now", Archive: true) });
 
         string[] name = World.Cluster.Status!.Backups!.Last!.Name.Split('/');

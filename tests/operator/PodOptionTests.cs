@@ -52,14 +52,6 @@ public sealed class PodOptionTests
     }
 
     [TestMethod]
-    public void Job_BesideAnOutdatedNode_HasTheSELinuxLevelOfThatNode()
-    {
-        var running = new V1Pod { Spec = NodePod.Template(Cluster("'security': {'seLinuxLevel': 's0:c1,c2'}")).Spec };
-        V1JobSpec job = Restore(Cluster(""), new ObservedNode(1, running, null));
-        Assert.AreEqual("s0:c1,c2", job.Template.Spec.SecurityContext.SeLinuxOptions?.Level);
-    }
-
-    [TestMethod]
     public void Restore_HasADeadline() => Assert.AreEqual(24 * 3600, Restore(Cluster("")).ActiveDeadlineSeconds);
 
     [TestMethod]
@@ -82,8 +74,8 @@ public sealed class PodOptionTests
         return new() { Metadata = new() { Name = World.Name }, Spec = KubernetesJson.Deserialize<ClusterSpec>(spec.ToJsonString()) };
     }
 
-    private static V1JobSpec Restore(MarekvsCluster cluster, params ObservedNode[] nodes) => Decisions.Restores.WantedJob(new Observation(
-        cluster, DateTime.UnixEpoch, "operator", new Dictionary<string, V1Secret>(), null, [], nodes,
+    private static V1JobSpec Restore(MarekvsCluster cluster) => Decisions.Restores.WantedJob(new Observation(
+        cluster, DateTime.UnixEpoch, "operator", new Dictionary<string, V1Secret>(), null, [], [],
         new Dictionary<int, V1PersistentVolumeClaim>(), null))!.Spec;
 
     private static string Resources(V1Container container) => $"{Text(container.Resources.Requests)} / {Text(container.Resources.Limits)}";

@@ -22,7 +22,7 @@ public sealed class RegionTests : ModelTest
         await World.SettleAsync(spec => spec with { Size = 2 });
         await World.SettleAsync(spec => spec with { Version = "0.2.0", Backups = new(Store, Request: "now") });
 
-        Assert.AreEqual("start 1003, remove 1003, backup 1001, backup 1002 and keep 7, stop 1002, start 1002, stop 1001, start 1001", History);
+        Assert.AreEqual("start 1003, remove 1003, backup 1001 and keep 7, stop 1002, start 1002, stop 1001, start 1001", History);
         Assert.AreEqual(
             "data-marekvs-1003", World.Store.All<V1PersistentVolumeClaim>().Single(volume => volume.GetAnnotation(Names.RetiredAt) is not null).Name());
     }

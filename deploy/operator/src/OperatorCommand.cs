@@ -18,13 +18,13 @@ internal static class OperatorCommand
         var identity = new Option<string>("--identity") { Description = "A name that no other running operator has.", Required = true };
         var image = new Option<string>("--image")
         {
-            Description = "The image of this program, for backups and restores.",
+            Description = "The image of this program, for restoring node backups.",
             DefaultValueFactory = _ => $"marekvs-operator:{typeof(OperatorCommand).Assembly.GetName().Version!.ToString(3)}",
         };
         var transfers = new TransferCommands(time);
         var command = new RootCommand("Runs clusters of Marekvs on Kubernetes.")
         {
-            kubeconfig, inCluster, space, identity, image, transfers.Backup(), transfers.Restore(), transfers.Hold(),
+            kubeconfig, inCluster, space, identity, image, transfers.Restore(), transfers.Hold(),
         };
         command.Validators.Add(given =>
         {

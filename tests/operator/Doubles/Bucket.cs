@@ -1,13 +1,11 @@
 using System.Collections.Concurrent;
-using System.Diagnostics.CodeAnalysis;
-using System.Security.Cryptography;
 using System.Text;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 
 namespace Marekvs.Operator.Tests.Doubles;
 
-/// <summary>One bucket of S3 on loopback, with uploads in parts and lists in short pages. Signatures are not checked.</summary>
+/// <summary>One bucket of S3 on loopback, with lists in short pages. Signatures are not checked.</summary>
 internal sealed class Bucket : IAsyncDisposable
 {
     public const string AccessKey = "tester";
@@ -20,11 +18,6 @@ internal sealed class Bucket : IAsyncDisposable
     public Bucket() => _server = Loopback.Server(ServeAsync);
 
     public ConcurrentDictionary<string, byte[]> Files { get; } = [];
-
-    /// <summary>The parts of those that are neither completed nor aborted.</summary>
-    public ConcurrentDictionary<string, SortedList<int, byte[]>> Uploads { get; } = [];
-
-    public bool HasObjectLock { get; set; }
 
     /// <summary>Returns status and error code for a request that is to fail.</summary>
     public Func<HttpRequest, (int, string)?> Refuse { get; set; } = _ => null;
@@ -46,7 +39,7 @@ internal sealed class Bucket : IAsyncDisposable
         using var body = new MemoryStream();
         await context.Request.Body.CopyToAsync(body);
         (HttpRequest request, HttpResponse response) = (context.Request, context.Response);
-        if ((Refuse(request) ?? Check(request, body.ToArray())) is (int status, string error))
+        if ((Refuse(request) ?? Check(request)) is (int status, string error))
         {
             response.StatusCode = status;
             await response.Body.WriteAsync(Xml("Error", $"<Code>{error}</Code><Message>{error}</Message>"));
@@ -68,33 +61,20 @@ internal sealed class Bucket : IAsyncDisposable
         }
     }
 
-    [SuppressMessage("Security", "CA5351", Justification = "S3 defines this checksum.")]
-    private (int, string)? Check(HttpRequest request, byte[] body) =>
-        !$"{request.Headers.Authorization}".Contains($"Credential={AccessKey}/", StringComparison.Ordinal) ? (403, "the key is unknown")
-        : HasObjectLock && request.Method == "PUT" && request.Headers.ContentMD5 != Convert.ToBase64String(MD5.HashData(body))
-            ? (400, "Object Lock requires Content-MD5")
-        : null;
+    private static (int, string)? Check(HttpRequest request) =>
+        $"{request.Headers.Authorization}".Contains($"Credential={AccessKey}/", StringComparison.Ordinal) ? null : (403, "the key is unknown");
 
     private byte[] Answer(HttpRequest request, string key, byte[] body)
     {
-        switch (request.Method, request.Query.ContainsKey("uploadId"))
+        switch (request.Method)
         {
-            case ("GET", _):
+            case "GET":
                 return key == "" ? List($"{request.Query["prefix"]}", $"{request.Query["continuation-token"]}") : Files[key];
-            case ("PUT", false):
+            case "PUT":
                 Files[key] = body;
                 return [];
-            case ("POST", false):
-                Uploads[key] = [];
-                return Xml("InitiateMultipartUploadResult", "<UploadId>1</UploadId>");
-            case ("PUT", true) when int.TryParse(request.Query["partNumber"], out int part):
-                Uploads[key][part] = body;
-                return [];
-            case ("POST", true) when Uploads.TryRemove(key, out SortedList<int, byte[]>? parts):
-                Files[key] = [.. parts.Values.SelectMany(bytes => bytes)];
-                return Xml("CompleteMultipartUploadResult", "");
-            case ("DELETE", bool isUpload):
-                _ = isUpload ? Uploads.TryRemove(key, out _) : Files.TryRemove(key, out _);
+            case "DELETE":
+                Files.TryRemove(key, out _);
                 return [];
             default:
                 throw new NotSupportedException($"{request.Method} {request.QueryString}");

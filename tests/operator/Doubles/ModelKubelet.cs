@@ -67,7 +67,7 @@ internal sealed class ModelKubelet : IKubelet
     public Task<string?> RunAsync(int id, V1Pod pod, ObjectStore store)
     {
         IList<string> arguments = pod.Spec.Containers[0].Args;
-        Assert.IsTrue(arguments[0] == "backup" || pod.Spec.Affinity is null ? IsServing(id) : _nodes.Count == 0, $"{arguments[0]} {id} at the wrong time");
+        Assert.IsTrue(pod.Spec.Affinity is null ? IsServing(id) : _nodes.Count == 0, $"{arguments[0]} {id} at the wrong time");
         History.Add($"{arguments[0]} {id}{(arguments[^1].Split('=') is ["--keep", string keep] ? $" and keep {keep}" : "")}");
         return Task.FromResult(JobFailure);
     }

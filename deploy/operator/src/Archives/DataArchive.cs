@@ -1,32 +1,13 @@
 using System.Formats.Tar;
 using System.IO.Compression;
-using System.IO.Pipelines;
 using Marekvs.Abstractions.Storage;
 
 namespace Marekvs.Operator.Archives;
 
-/// <summary>The data directory of one node as a <c>.tar.gz</c>, streamed both ways.</summary>
+/// <summary>Unpacks the data directory of one node from a <c>.tar.gz</c> stream.</summary>
 internal static class DataArchive
 {
     private const string Staging = "restoring";
-
-    /// <summary>Packs files below a folder. If one cannot be read, the stream that is being stored throws.</summary>
-    public static async Task PackAsync(string folder, IEnumerable<string> files, Func<Stream, Task> store)
-    {
-        var pipe = new Pipe();
-        using var stored = new CancellationTokenSource();
-        Task packing = WriteAsync(folder, files, pipe.Writer, stored.Token);
-        try
-        {
-            await store(pipe.Reader.AsStream());
-        }
-        finally
-        {
-            await stored.CancelAsync();
-            await pipe.Reader.CompleteAsync();
-            await packing;
-        }
-    }
 
     /// <summary>Fills a directory that is empty, or has only what an earlier attempt has put there.</summary>
     public static async Task UnpackAsync(Stream archive, string data, CancellationToken cancellation)
@@ -52,26 +33,6 @@ internal static class DataArchive
 
         staging.Delete();
         DiskSync.SyncDirectory(data);
-    }
-
-    private static async Task WriteAsync(string folder, IEnumerable<string> files, PipeWriter pipe, CancellationToken cancellation)
-    {
-        try
-        {
-            await using (var tar = new TarWriter(new GZipStream(pipe.AsStream(leaveOpen: true), CompressionLevel.Fastest)))
-            {
-                foreach (string file in files)
-                {
-                    await tar.WriteEntryAsync(file, Path.GetRelativePath(folder, file), cancellation);
-                }
-            }
-
-            await pipe.CompleteAsync();
-        }
-        catch (Exception e)
-        {
-            await pipe.CompleteAsync(e);
-        }
     }
 
     /// <summary>Leaves only an empty folder to unpack into. A node that ever ran here has left its <c>lock</c>.</summary>

@@ -3,13 +3,8 @@ namespace Marekvs.Operator.Archives;
 /// <summary>Where backups lie: files by keys, which have slashes between their parts.</summary>
 internal interface IBackupStore
 {
-    /// <summary>The file appears whole or not at all.</summary>
-    Task WriteAsync(string key, Stream content, CancellationToken cancellation);
-
     Task<Stream> OpenAsync(string key, CancellationToken cancellation);
 
     /// <summary>All files below a folder, which is empty or ends with a slash.</summary>
     IAsyncEnumerable<(string Key, long Bytes)> ListAsync(string folder);
-
-    Task DeleteAsync(string key, CancellationToken cancellation);
 }

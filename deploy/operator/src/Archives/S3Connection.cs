@@ -31,7 +31,7 @@ internal sealed record S3Connection(Uri Url, string Region, MountedSecret Secret
             MaxErrorRetry = RetriesMax,
             ThrottleRetries = false,
 
-            // Not every server knows the newer checksums; parts carry Content-MD5 instead.
+            // Not every server knows the newer checksums.
             RequestChecksumCalculation = RequestChecksumCalculation.WHEN_REQUIRED,
             ResponseChecksumValidation = ResponseChecksumValidation.WHEN_REQUIRED,
         });

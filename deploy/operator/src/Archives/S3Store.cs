@@ -1,5 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
-using System.Security.Cryptography;
 using Amazon.S3;
 using Amazon.S3.Model;
 
@@ -24,26 +22,6 @@ internal sealed class S3Store : IBackupStore, IDisposable
         (_client, _time) = (connection.CreateClient(), time);
     }
 
-    /// <summary>One part is in memory at a time, and a file may have 10,000.</summary>
-    public int PartBytes { get; init; } = 64 << 20;
-
-    public async Task WriteAsync(string key, Stream content, CancellationToken cancellation)
-    {
-        var upload = new CompleteMultipartUploadRequest { BucketName = _bucket, Key = _prefix + key, PartETags = [] };
-        upload.UploadId = (await _client.InitiateMultipartUploadAsync(_bucket, upload.Key, cancellation)).UploadId;
-        try
-        {
-            await SendPartsAsync(upload, content, cancellation);
-            await _client.CompleteMultipartUploadAsync(upload, cancellation);
-        }
-        catch
-        {
-            Task abort = _client.AbortMultipartUploadAsync(_bucket, upload.Key, upload.UploadId, CancellationToken.None);
-            await abort.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            throw;
-        }
-    }
-
     public async Task<Stream> OpenAsync(string key, CancellationToken cancellation)
     {
         GetObjectResponse first = await _client.GetObjectAsync(_bucket, _prefix + key, cancellation);
@@ -66,28 +44,5 @@ internal sealed class S3Store : IBackupStore, IDisposable
         _client.Paginators.ListObjectsV2(new() { BucketName = _bucket, Prefix = _prefix + folder }).S3Objects
             .Select(file => (file.Key[_prefix.Length..], file.Size ?? 0));
 
-    public Task DeleteAsync(string key, CancellationToken cancellation) =>
-        _client.DeleteObjectAsync(_bucket, _prefix + key, cancellation);
-
     public void Dispose() => _client.Dispose();
-
-    [SuppressMessage("Security", "CA5351", Justification = "Buckets with Object Lock require this checksum.")]
-    private async Task SendPartsAsync(CompleteMultipartUploadRequest upload, Stream content, CancellationToken cancellation)
-    {
-        byte[] buffer = GC.AllocateUninitializedArray<byte>(PartBytes);
-        while (await content.ReadAtLeastAsync(buffer, PartBytes, throwOnEndOfStream: false, cancellation) is > 0 and int read)
-        {
-            var part = new UploadPartRequest
-            {
-                BucketName = _bucket,
-                Key = upload.Key,
-                UploadId = upload.UploadId,
-                PartNumber = upload.PartETags.Count + 1,
-                InputStream = new MemoryStream(buffer, 0, read),
-                MD5Digest = Convert.ToBase64String(MD5.HashData(buffer.AsSpan(0, read))),
-                UseChunkEncoding = false,
-            };
-            upload.AddPartETags(await _client.UploadPartAsync(part, cancellation));
-        }
-    }
 }

@@ -28,7 +28,6 @@ internal sealed class StepRunner(IKubernetes api, NodeClient nodes, Observation 
             PatchAsync(seen.Set!, ("/spec/template", template), Annotation(seen.Set!, Names.StoredTemplate, hash)),
         Step.SetData(var map, var data) => PatchAsync(map, ("/data", data)),
         Step.Adopt(var orphan) => AdoptAsync(orphan),
-        Step.SetEvictionPolicy(var budget) => PatchAsync(budget, ("/spec/unhealthyPodEvictionPolicy", ClusterObjects.EvictionPolicy)),
         Step.Expand(var volume, var size) => PatchAsync(volume, ("/spec/resources/requests/storage", size)),
         Step.Mark(var volume, var at) =>
             PatchAsync(volume, Annotation(volume, Names.RetiredAt, at?.ToString("O", CultureInfo.InvariantCulture))),

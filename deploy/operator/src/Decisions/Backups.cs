@@ -5,8 +5,7 @@ using Marekvs.Operator.Objects;
 
 namespace Marekvs.Operator.Decisions;
 
-/// <summary>Decides when a backup begins. That is one Job, unless a node predates <c>marekvs backup</c>: then the volumes are copied
-/// in turn. No node is added, removed or restarted meanwhile.</summary>
+/// <summary>Decides when a backup begins, and follows its Job. No node is added, removed or restarted meanwhile.</summary>
 internal static class Backups
 {
     /// <summary>After a failure, scaling and rolling have their turn for so long.</summary>
@@ -16,9 +15,6 @@ internal static class Backups
 
     /// <summary>The request that a deletion makes. The schema lets no user make it.</summary>
     private const string Deletion = "(deletion)";
-
-    /// <summary>The node copies its store on its own volume, which must not get full by that.</summary>
-    private const int StorePercentMax = 45;
 
     /// <summary>Keeps the finalizer on a resource for as long as a last backup is wanted and can be made.</summary>
     public static Decision? GuardDeletion(Observation seen)
@@ -39,22 +35,18 @@ internal static class Backups
         static Decision LetGo(string how) => new(Phase.Deleting, $"Deleting {how}; the volumes stay", new Step.SetFinalizer(false));
     }
 
-    public static V1Job? WantedJob(Observation seen) =>
-        (seen.Spec.Backups, Status(seen).Running) is not ({ } backups, { } running) ? null
-        : ToolJob.Handles(running.Name) ? ToolJob.Backup(seen.Cluster, backups, running.Name)
-        : TransferJob.Backup(seen, backups, running);
+    public static V1Job? WantedJob(Observation seen) => (seen.Spec.Backups, Status(seen).Running) is ({ } backups, { } running)
+        ? ToolJob.Backup(seen.Cluster, backups, running.Name)
+        : null;
 
     /// <summary>Notes how a Job has ended, however the cluster is.</summary>
     public static Decision? Conclude(Observation seen) => Status(seen).Running switch
     {
         null => null,
         _ when seen.Spec.Backups is null => Fail(seen, "spec.backups was removed"),
-        var running when !ToolJob.Handles(running.Name) && running.Nodes != seen.NodesWithAllData => Fail(seen, "the size of the cluster has changed"),
         var running => seen.Job switch
         {
-            { HasSucceeded: true } when running.Done + 1 == running.Nodes =>
-                Complete(running with { Done = running.Nodes, Warning = seen.Job.Warning }),
-            { HasSucceeded: true } => Proceed(seen, running with { Done = running.Done + 1 }),
+            { HasSucceeded: true } => Complete(running with { Done = running.Nodes, Warning = seen.Job.Warning }),
             { Failure: string why } => Fail(seen, why),
             { Obstacle: string why, Job: var job } when seen.Now - job.CreationTimestamp() >= StartWithin =>
                 Fail(seen, $"its Job did not start: {why}"),
@@ -66,9 +58,9 @@ internal static class Backups
     public static Decision? Advance(Observation seen) => Status(seen).Running switch
     {
         null => Request(seen) is string request && request != Status(seen).Last?.Request ? Begin(seen) : null,
-        var running when seen.Job is not null => new(Phase.BackingUp, Doing(seen, running)),
-        var running when Unmet(seen, running) is string why => Fail(seen, why),
-        var running => new(Phase.BackingUp, Doing(seen, running), new Step.Create(WantedJob(seen)!)),
+        var running when seen.Job is not null => new(Phase.BackingUp, Doing(running)),
+        _ when Preconditions.OfStore(seen, seen.Spec.Backups!.To) is string why => Fail(seen, why),
+        var running => new(Phase.BackingUp, Doing(running), new Step.Create(WantedJob(seen)!)),
     };
 
     /// <summary>For a cluster with nothing else to do, as a backup may take longer than the time between two.</summary>
@@ -83,28 +75,16 @@ internal static class Backups
     {
         (_, Transfer? last, BackupFailure? failure) = Status(seen);
         bool isResting = seen.Now - failure?.At < RetryAfter && failure?.Generation == seen.Cluster.Generation();
-        bool hasTool = seen.Nodes.All(node => node.Report?.Backup is not null);
-        string name = $"{Names.Series(seen.Cluster)}/{seen.Now.ToString(hasTool ? "yyyyMMdd'T'HHmmss'Z'" : "yyyyMMdd-HHmmss", CultureInfo.InvariantCulture)}";
-        return isResting || name == last?.Name ? null : Proceed(seen, new(name, seen.Now, hasTool ? 1 : seen.NodesWithAllData, Request: Request(seen)));
-    }
-
-    private static string? Unmet(Observation seen, Transfer running)
-    {
-        int node = seen.NextNode(running);
-        decimal capacity = (seen.Volumes.GetValueOrDefault(node)?.Status?.Capacity?["storage"] ?? seen.Spec.Storage.Size).ToDecimal();
-        return !ToolJob.Handles(running.Name) && seen.Node(node)!.Report!.Store.Bytes > capacity * StorePercentMax / 100
-            ? $"node {node} has no room for a backup: its store uses over {StorePercentMax}% of its volume"
-            : Preconditions.OfStore(seen, seen.Spec.Backups!.To);
+        string name = $"{Names.Series(seen.Cluster)}/{seen.Now.ToString("yyyyMMdd'T'HHmmss'Z'", CultureInfo.InvariantCulture)}";
+        var running = new Transfer(name, seen.Now, Nodes: 1, Request: Request(seen));
+        return isResting || name == last?.Name ? null : Note(Doing(running), Status(seen) with { Running = running });
     }
 
     private static string? Request(Observation seen) => seen.Cluster.DeletionTimestamp() is null ? seen.Spec.Backups?.Request : Deletion;
 
     private static BackupsStatus Status(Observation seen) => seen.Cluster.Status?.Backups ?? new();
 
-    private static string Doing(Observation seen, Transfer running) =>
-        $"Backing up {(ToolJob.Handles(running.Name) ? "" : $"node {seen.NextNode(running)} ")}to {running.Name}";
-
-    private static Decision Proceed(Observation seen, Transfer running) => Note(Doing(seen, running), Status(seen) with { Running = running });
+    private static string Doing(Transfer running) => $"Backing up to {running.Name}";
 
     private static Decision Complete(Transfer backup) => backup.Warning is null
         ? Note($"The backup {backup.Name} is complete", new(Last: backup))

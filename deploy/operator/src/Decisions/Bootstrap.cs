@@ -42,8 +42,7 @@ internal static class Bootstrap
         return wanted.ToHashSet().SetEquals(current) ? null : new(Phase.Creating, message, new Step.SetData(map, wanted));
     }
 
-    /// <summary>Restored nodes derive a new cluster ID from the label. It is removed once all have joined: a version without cluster
-    /// IDs ignores it, and after an upgrade empty nodes would wait for an ID that nobody has.</summary>
+    /// <summary>Restored nodes derive a new cluster ID from the label. It is removed once all have joined.</summary>
     private static string? RestoreLabel(Observation seen, string? current) =>
         Restores.IsUnderWay(seen) ? seen.Cluster.Uid()
         : seen.Cluster.Status?.Restore is { Done: > 0 } && (seen.Set is null || Health.Trouble(seen, seen.Last) is not null) ? current

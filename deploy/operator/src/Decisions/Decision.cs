@@ -44,8 +44,6 @@ internal abstract record Step
 
     public sealed record Adopt(IKubernetesObject<V1ObjectMeta> Orphan) : Step;
 
-    public sealed record SetEvictionPolicy(V1PodDisruptionBudget Budget) : Step;
-
     public sealed record Drain(ObservedNode Node) : Step;
 
     public sealed record Restart(ObservedNode Node) : Step;

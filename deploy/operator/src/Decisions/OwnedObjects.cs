@@ -65,12 +65,6 @@ internal static class OwnedObjects
         };
     }
 
-    /// <summary>Earlier versions of the operator created the budget without an eviction policy.</summary>
-    public static Decision? UpdateBudget(Observation seen) => seen.Companions.OfType<V1PodDisruptionBudget>()
-        .Where(budget => budget.GetController()?.Uid == seen.Cluster.Uid() && budget.Spec.UnhealthyPodEvictionPolicy is null)
-        .Select(budget => new Decision(Phase.Rolling, "Updating the PodDisruptionBudget", new Step.SetEvictionPolicy(budget)))
-        .FirstOrDefault();
-
     private static IKubernetesObject<V1ObjectMeta>? Find(Observation seen, IKubernetesObject<V1ObjectMeta> wanted) =>
         seen.Companions.FirstOrDefault(found => found.GetType() == wanted.GetType() && found.Name() == wanted.Name());
 

@@ -37,7 +37,6 @@ internal static class Planner
         Roll(seen) ??
         Scale(seen) ??
         Backups.BeginScheduled(seen) ??
-        OwnedObjects.UpdateBudget(seen) ??
         Volumes.AwaitExpansion(seen) ??
         new Decision(Phase.Ready, "Every partition has all its replicas" + Backups.Remark(seen));
 

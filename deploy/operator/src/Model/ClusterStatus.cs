@@ -18,7 +18,7 @@ internal sealed record LoadSample(DateTime At, long Commands);
 /// <summary>The backup that is under way, the last that succeeded, and one that has failed since.</summary>
 internal sealed record BackupsStatus(Transfer? Running = null, Transfer? Last = null, BackupFailure? Failure = null);
 
-/// <summary>A backup or a restore. One over the network counts as one node; a copy of volumes goes from one node to the next.</summary>
+/// <summary>A backup or a restore. One over the network counts as one node; a restore of node backups goes from one node to the next.</summary>
 /// <param name="Name">Of the backup.</param>
 /// <param name="StartedAt">When it began.</param>
 /// <param name="Nodes">It takes in the nodes from 1 to this.</param>

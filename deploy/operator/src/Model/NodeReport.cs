@@ -3,7 +3,7 @@ namespace Marekvs.Operator.Model;
 /// <summary>What the operator needs of a node's <c>GET /status</c>.</summary>
 internal sealed record NodeReport(
     NodeFacts Node, ClusterFacts Cluster, DrainFacts Drain, JournalFacts Journal, MemoryFacts Memory, StoreFacts Store,
-    ClientFacts Clients, BackupFacts? Backup = null);
+    ClientFacts Clients);
 
 internal sealed record NodeFacts(int Id, string State, long UptimeSeconds, string? Refusal = null, string? WriteRefusal = null);
 
@@ -20,6 +20,3 @@ internal sealed record MemoryFacts(long ResidentBytes, long MaxBytes);
 internal sealed record StoreFacts(long Bytes);
 
 internal sealed record ClientFacts(long Commands);
-
-/// <summary>Only nodes that can take part in <c>marekvs backup</c> report this.</summary>
-internal sealed record BackupFacts;

@@ -5,7 +5,7 @@ namespace Marekvs.Operator.Model;
 /// <summary>All that a decision depends on.</summary>
 /// <param name="Cluster">The resource.</param>
 /// <param name="Now">The time.</param>
-/// <param name="OperatorImage">What Jobs run.</param>
+/// <param name="OperatorImage">The image that restores node backups.</param>
 /// <param name="Secrets">Those that the resource names and that exist, by name.</param>
 /// <param name="Set">The StatefulSet, if it exists.</param>
 /// <param name="Companions">The Services, the ConfigMap and the disruption budget that exist.</param>
@@ -39,7 +39,7 @@ internal sealed record Observation(
 
     public IEnumerable<int> IdsThrough(int id) => Enumerable.Range(First, SizeThrough(id));
 
-    /// <summary>The node that a backup or restore handles next.</summary>
+    /// <summary>The node that a restore handles next.</summary>
     public int NextNode(Transfer transfer) => First + transfer.Done;
 
     public ObservedNode? Node(int id) => Nodes.FirstOrDefault(node => node.Id == id);

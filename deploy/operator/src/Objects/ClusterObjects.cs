@@ -7,8 +7,6 @@ namespace Marekvs.Operator.Objects;
 /// <summary>The objects that a resource owns. Volumes are not among them, so they outlive it.</summary>
 internal static class ClusterObjects
 {
-    public const string EvictionPolicy = "AlwaysAllow";
-
     public static IKubernetesObject<V1ObjectMeta>[] Companions(MarekvsCluster cluster) =>
     [
         new V1Service
@@ -33,7 +31,7 @@ internal static class ClusterObjects
             Spec = new()
             {
                 MaxUnavailable = 1,
-                UnhealthyPodEvictionPolicy = EvictionPolicy,
+                UnhealthyPodEvictionPolicy = "AlwaysAllow",
                 Selector = new() { MatchLabels = Names.Labels(cluster) },
             },
         }.Initialize(),

@@ -12,7 +12,7 @@ internal static class NodeVariables
     public const string Founder = Fallback + "MAREKVS_CLUSTER_FOUNDER";
     public const string RestoreLabel = Fallback + "MAREKVS_CLUSTER_RESTORE";
 
-    /// <summary>Nodes from before these settings ignore variables with this prefix; without it they would refuse to start.</summary>
+    /// <summary>A variable with this prefix applies unless <c>spec.settings</c> has the one without it.</summary>
     private const string Fallback = "FALLBACK_";
 
     public static List<V1EnvVar> All(MarekvsCluster cluster) =>

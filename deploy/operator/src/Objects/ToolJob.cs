@@ -10,7 +10,7 @@ internal static partial class ToolJob
     /// <summary>The prefixes of the settings that say which modules a restore has to load.</summary>
     private static readonly string[] PluginSettings = ["MAREKVS_CONFIG", "MAREKVS_MODULE", "MAREKVS_MORE_PLUGINS", "MAREKVS_PLUGINS"];
 
-    /// <summary>Whether a backup is one of that tool. The others are copies of volumes, from nodes that predate it.</summary>
+    /// <summary>Whether a backup is one of that tool. The others consist of node backups.</summary>
     public static bool Handles(string backup) => NamePattern().IsMatch(backup);
 
     public static V1Job Backup(MarekvsCluster cluster, BackupsSpec spec, string backup)

@@ -4,33 +4,12 @@ using Marekvs.Operator.Model;
 
 namespace Marekvs.Operator.Objects;
 
-/// <summary>The Job that copies the next volume, for nodes and backups that predate <c>marekvs backup</c>. It runs on that node's machine, to mount its volume.</summary>
+/// <summary>The Job that restores a node backup into the next volume. It runs on that node's machine, to mount its volume.</summary>
 /// <remarks>All Jobs of a cluster have one name, so there is one at a time; the revision tells them apart.</remarks>
 internal static class TransferJob
 {
-    public static V1Job Backup(Observation seen, BackupsSpec backups, Transfer backup)
-    {
-        MarekvsCluster cluster = seen.Cluster;
-        V1PodSpec pod = Pod(seen, backup, backups.To, isRestore: false);
-        Pass(pod, "host", $"{cluster.Name()}-{seen.NextNode(backup)}.{Names.HeadlessService(cluster)}.{cluster.Namespace()}.svc");
-        Pass(pod, "port", $"{NodePod.Resp.ContainerPort}");
-        Mount(pod, Secret("secret", seen.Spec.SecretName));
-        if (seen.Spec.TlsSecretName is string tls)
-        {
-            Mount(pod, Secret("tls", tls));
-        }
-
-        if (backup.Done + 1 == backup.Nodes)
-        {
-            Pass(pod, "warning-file", "/dev/termination-log");
-            Pass(pod, "keep", $"{backups.Keep}");
-        }
-
-        return Job(cluster, pod, backups.TimeoutMinutes * 60);
-    }
-
     public static V1Job Restore(Observation seen, RestoreSpec spec, Transfer restore) =>
-        Job(seen.Cluster, Pod(seen, restore, spec.From, isRestore: true), spec.TimeoutMinutes * 60);
+        Job(seen.Cluster, Pod(seen, restore, spec.From), spec.TimeoutMinutes * 60);
 
     public static V1Job Job(MarekvsCluster cluster, V1PodSpec pod, int seconds)
     {
@@ -45,20 +24,16 @@ internal static class TransferJob
         return new V1Job { Metadata = metadata, Spec = spec }.Initialize();
     }
 
-    private static V1PodSpec Pod(Observation seen, Transfer transfer, StoreSpec store, bool isRestore)
+    private static V1PodSpec Pod(Observation seen, Transfer transfer, StoreSpec store)
     {
         int node = seen.NextNode(transfer);
-        V1PodSpec pod = NodePod.Confined(
-            seen.Spec, Container(seen.OperatorImage, isRestore ? "restore" : "backup", ContainerResources.OfJob(seen.Spec)));
-
-        // The node may be older than the spec. Another group or SELinux level would take the volume away from it.
-        pod.SecurityContext = seen.Node(node)?.Pod.Spec.SecurityContext ?? pod.SecurityContext;
+        V1PodSpec pod = NodePod.Confined(seen.Spec, Container(seen.OperatorImage, "restore", ContainerResources.OfJob(seen.Spec)));
         pod.RestartPolicy = "Never";
         pod.Affinity = Beside(seen.Cluster, node);
         Pass(pod, "name", transfer.Name);
         Pass(pod, "node", $"{transfer.Done + 1}");
         Pass(pod, "layout", Layout(seen, transfer));
-        Mount(pod, Claim(Names.DataVolume, $"{Names.DataVolume}-{seen.Cluster.Name()}-{node}"), isWritten: isRestore);
+        Mount(pod, Claim(Names.DataVolume, $"{Names.DataVolume}-{seen.Cluster.Name()}-{node}"), isWritten: true);
         if (store.S3 is { } s3)
         {
             Pass(pod, "store", s3.Url);
@@ -69,7 +44,7 @@ internal static class TransferJob
         }
         else
         {
-            Mount(pod, Claim("store", store.ClaimName), isWritten: !isRestore);
+            Mount(pod, Claim("store", store.ClaimName));
         }
 
         return pod;
