@@ -8,7 +8,7 @@ namespace Marekvs.Modules.Http;
 
 /// <summary>
 /// Who may ask what over HTTP. Pages of elsewhere get nothing, whatever browser they are open in. What is shown is shown to
-/// all others; what changes something takes a user who may run the command that does the same, or a program on this machine.
+/// all others; what changes something takes a user who may run the command that does the same.
 /// </summary>
 /// <param name="access">The users, and what they may do.</param>
 /// <param name="settings">The settings of the node.</param>
@@ -23,9 +23,6 @@ internal sealed class HttpAccess(IAccessControl access, INodeSettings settings, 
 
     /// <summary>What proxies say of a request that they pass on.</summary>
     private static readonly string[] SignsOfProxies = ["Forwarded", "X-Forwarded-For", "X-Real-IP", HeaderNames.Via];
-
-    /// <summary>That, and what browsers say of a page's request.</summary>
-    private static readonly string[] SignsOfOthers = [HeaderNames.Origin, "Sec-Fetch-Site", .. SignsOfProxies];
 
     private readonly HashSet<string> _told = new(StringComparer.OrdinalIgnoreCase);
 
@@ -58,13 +55,7 @@ internal sealed class HttpAccess(IAccessControl access, INodeSettings settings, 
         HttpRequest request = context.Request;
         string authorization = request.Headers.Authorization.ToString();
         IPAddress? from = context.Connection.RemoteIpAddress;
-        bool isLocal = IsLocal(context.Connection);
-        if (isLocal && authorization.Length == 0 && !Array.Exists(SignsOfOthers, request.Headers.ContainsKey))
-        {
-            return null;
-        }
-
-        if (!isLocal && CheckProtectedMode() is { } refusal)
+        if (!IsLocal(context) && CheckProtectedMode() is { } refusal)
         {
             return refusal;
         }
@@ -89,7 +80,7 @@ internal sealed class HttpAccess(IAccessControl access, INodeSettings settings, 
     /// <returns>Null when it may.</returns>
     public HttpRefusal? CheckConsole(HttpContext context)
     {
-        bool isLocal = IsLocal(context.Connection) && !Array.Exists(SignsOfProxies, context.Request.Headers.ContainsKey);
+        bool isLocal = IsLocal(context);
         string? reason = settings.Read<Audience>(ConsoleSetting) switch
         {
             Audience.No => "the console is off",
@@ -102,6 +93,9 @@ internal sealed class HttpAccess(IAccessControl access, INodeSettings settings, 
             ? new HttpRefusal(StatusCodes.Status403Forbidden, $"{reason}: {settings.Describe(ConsoleSetting).Variable}=yes opens it")
             : isLocal ? null : CheckProtectedMode();
     }
+
+    private static bool IsLocal(HttpContext context) =>
+        IsLocal(context.Connection) && !Array.Exists(SignsOfProxies, context.Request.Headers.ContainsKey);
 
     private static bool IsLocal(ConnectionInfo connection) =>
         connection.RemoteIpAddress is not { } from || IPAddress.IsLoopback(from.IsIPv4MappedToIPv6 ? from.MapToIPv4() : from) ||

@@ -20,15 +20,15 @@ public sealed class HttpAccessTests
     private static readonly (string, string)[] Open = [("MAREKVS_PROTECTED_MODE", "false")];
 
     [TestMethod]
-    [DataRow("127.0.0.1", "", null, null)]
-    [DataRow("::1", "", null, null)]
-    [DataRow("::ffff:127.0.0.1", "", null, null)]
-    [DataRow("10.0.0.2", "", null, null)]
+    [DataRow("127.0.0.1", "", null, 401)]
+    [DataRow("::1", "", null, 401)]
+    [DataRow("::ffff:127.0.0.1", "", null, 401)]
+    [DataRow("10.0.0.2", "", null, 401)]
     [DataRow("10.0.0.3", "", null, 401)]
-    [DataRow("127.0.0.1", "Origin: http://10.0.0.2:9121", null, 401)]
-    [DataRow("127.0.0.1", "Sec-Fetch-Site: cross-site", null, 401)]
     [DataRow("127.0.0.1", "X-Forwarded-For: 10.0.0.3", null, 401)]
     [DataRow("127.0.0.1", "", "admin:wrong", 401)]
+    [DataRow("127.0.0.1", "", "watcher:w", 403)]
+    [DataRow("127.0.0.1", "", "default:d", null)]
     [DataRow("10.0.0.3", "", "admin:wrong", 401)]
     [DataRow("10.0.0.3", "", "nobody:", 401)]
     [DataRow("10.0.0.3", "", "former:f", 401)]
@@ -45,14 +45,17 @@ public sealed class HttpAccessTests
     }
 
     [TestMethod]
-    [DataRow(false, "10.0.0.3", 403)]
-    [DataRow(false, "127.0.0.1", null)]
-    [DataRow(true, "10.0.0.3", null)]
-    public async Task Change_WithoutPassword_IsForWhomCommandsAreFor(bool isOpen, string from, int? status)
+    [DataRow(false, "10.0.0.3", "", 403)]
+    [DataRow(false, "127.0.0.1", "", null)]
+    [DataRow(false, "::ffff:127.0.0.1", "", null)]
+    [DataRow(false, "10.0.0.2", "", null)]
+    [DataRow(false, "127.0.0.1", "X-Forwarded-For: 10.0.0.3", 403)]
+    [DataRow(true, "10.0.0.3", "", null)]
+    public async Task Change_WithoutPassword_IsForWhomCommandsAreFor(bool isOpen, string from, string header, int? status)
     {
         await using TestNode node = TestNode.Draw(AclNode.Modules, isOpen ? Open : []);
 
-        Assert.AreEqual(status, Access(node).CheckChange(Request(from), "SHUTDOWN")?.Status);
+        Assert.AreEqual(status, Access(node).CheckChange(Request(from, header), "SHUTDOWN")?.Status);
     }
 
     [TestMethod]
@@ -69,12 +72,14 @@ public sealed class HttpAccessTests
     }
 
     [TestMethod]
-    public async Task Change_DefaultUserMayNot_IsRefused()
+    [DataRow("10.0.0.3")]
+    [DataRow("127.0.0.1")]
+    public async Task Change_DefaultUserMayNot_IsRefused(string from)
     {
         await using TestNode node = TestNode.Draw(
             AclNode.Modules, [.. Open, ("MAREKVS_USERS", "default on nopass ~* &* +@read")]);
 
-        Assert.AreEqual(403, Access(node).CheckChange(Request("10.0.0.3"), "SHUTDOWN")?.Status);
+        Assert.AreEqual(403, Access(node).CheckChange(Request(from), "SHUTDOWN")?.Status);
     }
 
     [TestMethod]

@@ -154,6 +154,34 @@ public sealed class NodeTests
     }
 
     [TestMethod]
+    [DataRow("password")]
+    [DataRow("ACL file")]
+    [DataRow("cluster-wide user")]
+    public async Task Drain_FromTheSameMachine_NeedsTheLoginOfClients(string source)
+    {
+        using var directory = new TemporaryDirectory();
+        File.WriteAllText(directory.Combine("users.acl"), "user default on >secret ~* &* +@all\n");
+        await using TestNode node = await TestNode.StartAsync([], source switch
+        {
+            "password" => [("MAREKVS_REQUIREPASS", "secret")],
+            "ACL file" => [("MAREKVS_ACLFILE", directory.Combine("users.acl"))],
+            _ => [],
+        });
+        if (source == "cluster-wide user")
+        {
+            using RedisConnection client = node.Connect();
+            Assert.AreEqual("+OK\r\n", client.Run("CLUSTER ACL SETUSER default >secret"));
+        }
+
+        Assert.AreEqual(HttpStatusCode.Unauthorized, (await node.Http.PostAsync("/drain", null)).StatusCode);
+        Assert.Contains("\"draining\":false", await node.Http.GetStringAsync("/drain"));
+
+        node.Http.DefaultRequestHeaders.Authorization = new("Basic", Convert.ToBase64String("default:secret"u8));
+        Assert.AreEqual(HttpStatusCode.Accepted, (await node.Http.PostAsync("/drain", null)).StatusCode);
+        Assert.IsTrue(node.Lifetime.IsDraining);
+    }
+
+    [TestMethod]
     public async Task Drain_WrongPassword_IsAskedForAnother()
     {
         await using TestNode node = await TestNode.StartAsync([], ("MAREKVS_REQUIREPASS", "secret"));
