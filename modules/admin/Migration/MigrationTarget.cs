@@ -47,7 +47,7 @@ internal sealed class MigrationTarget(MigrateOptions options, INodeTls tls, Time
 
         for (int i = 0; MayAsk && i < refusals.Length; i++)
         {
-            // Not RESTORE-ASKING at once, which nodes of earlier versions do not know.
+            // RESTORE-ASKING would not be enough: a key that is deleted in transit needs DEL, which has no such form.
             if (refusals[i]?.StartsWith($"{Refused}MOVED ", StringComparison.Ordinal) == true)
             {
                 await SendAsync([Arguments([[.. "ASKING"u8]]), commands[i]]);

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
+using Marekvs.Host.Tests.Cluster;
 using Marekvs.Host.Tests.Startup;
 using Marekvs.Testing;
 using Marekvs.Testing.Processes;
@@ -89,6 +90,25 @@ public sealed class MigrateTests
 
         Assert.AreEqual(Ok, client.ReadReply());
         Assert.AreEqual(":0\r\n", client.Run("EXISTS k"));
+    }
+
+    [TestMethod]
+    public async Task Migrate_KeyDeletedOnItsWayToAnImportingSlot_IsDeletedThereToo()
+    {
+        await using TestNode node = await GossipNode.ServeAsync(1);
+        using RedisConnection client = node.Connect();
+        using RedisConnection other = node.Connect();
+        using var target = new PlayedTarget(client);
+
+        other.Run("DEL k");
+        target.Answer(Ok);
+        Assert.Contains("DEL", target.Commands.ReadReply());
+        target.Answer("-MOVED 7629 127.0.0.1:1\r\n");
+        Assert.Contains("ASKING", target.Commands.ReadReply());
+        Assert.Contains("DEL", target.Commands.ReadReply());
+        target.Answer(Ok + ":1\r\n");
+
+        Assert.AreEqual(Ok, client.ReadReply());
     }
 
     [TestMethod]
