@@ -150,7 +150,7 @@ spec:
                   required: [from, backup]
                   properties:
                     from: *store
-                    backup: {type: string, pattern: "^[-_A-Za-z0-9]+(/[-_A-Za-z0-9]+)*$", description: The backup's name.}
+                    backup: {type: string, pattern: "^[-_A-Za-z0-9]+(/[-_A-Za-z0-9]+)*([.][0-9]{3}Z)?$", description: The backup's name.}
                     until: {type: string, pattern: "^[0-9]{4}-[-+:.0-9TZ]+$", description: "Replay the archive up to this time, such as 2026-01-31T04:00:00Z."}
                     timeoutMinutes: {type: integer, default: 1440, minimum: 1, maximum: 10080, description: Timeout of a Job.}
                 paused: {type: boolean, description: The operator changes nothing while it is set.}

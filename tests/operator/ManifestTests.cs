@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Text.Json;
+using System.Text.RegularExpressions;
 using k8s;
 using k8s.Models;
 using Marekvs.Operator.Model;
@@ -38,6 +39,26 @@ public sealed class ManifestTests
     {
         AssertFields(typeof(ClusterSpec), Deploy.Schema.Properties["spec"]);
         AssertFields(typeof(ClusterStatus), Deploy.Schema.Properties["status"]);
+    }
+
+    [TestMethod]
+    [DataRow("shop/20270109T051905Z", true)]
+    [DataRow("shop/20270109T051905.611Z", true)]
+    [DataRow("20270109T051905.611Z", true)]
+    [DataRow("shop/20260131-040000", true)]
+    [DataRow("../20270109T051905.611Z", false)]
+    public void Definition_AcceptsTheNamesOfBackups(string name, bool isAccepted) => Assert.AreEqual(
+        isAccepted, Regex.IsMatch(name, Deploy.Schema.Properties["spec"].Properties["restore"].Properties["backup"].Pattern));
+
+    /// <summary>The pods of the chart and the manifests are compared with these.</summary>
+    [TestMethod]
+    public void Pods_DoNotStartWithoutTheClusterSecretOrTheFounder()
+    {
+        V1Container node = NodePod.Template(Example).Spec.Containers[0];
+        V1SecretKeySelector secret = node.Env.Single(variable => variable.Name == NodeVariables.ClusterSecret).ValueFrom.SecretKeyRef;
+        V1ConfigMapEnvSource bootstrap = node.EnvFrom.Single().ConfigMapRef;
+        Assert.AreEqual(("marekvs", "cluster-secret", null), (secret.Name, secret.Key, secret.Optional));
+        Assert.AreEqual(("marekvs-bootstrap", null), (bootstrap.Name, bootstrap.Optional));
     }
 
     [TestMethod]
@@ -122,7 +143,17 @@ public sealed class ManifestTests
     public async Task Chart_AnswersValues(string values, string answer) =>
         Assert.Contains(answer, await HelmAsync($"template marekvs --set {values}"));
 
-    /// <summary>Helm looks up nothing without a cluster, so a copy of the chart reads the installed objects from files.</summary>
+    [TestMethod]
+    [DataRow("long and random", "size=3", "kind: StatefulSet")]
+    [DataRow("", "size=3", "the key cluster-secret of the Secret marekvs is empty")]
+    [DataRow("", "tlsSecretName=tls", "kind: StatefulSet")]
+    public async Task Chart_WithoutTls_RefusesAnEmptyClusterSecret(string secret, string values, string answer)
+    {
+        using TemporaryDirectory chart = CopyChart();
+        File.WriteAllText(chart.Combine("secret"), KubernetesJson.Serialize(World.Secret("marekvs", ("cluster-secret", secret))));
+        Assert.Contains(answer, await HelmAsync($"template marekvs --set {values}", chart.Path));
+    }
+
     [TestMethod]
     [DataRow("old", "old", "old new", true)]
     [DataRow("old new", "old new", "new old", true)]
@@ -137,15 +168,7 @@ public sealed class ManifestTests
     {
         static V1PodTemplateSpec PodWith(string keys) => NodePod.Template(
             Example with { Spec = Example.Spec with { ClusterSecret = new(keys.Split(' ')[0], keys.Split(' ').ElementAtOrDefault(1)) } });
-        using var chart = new TemporaryDirectory();
-        Directory.CreateDirectory(chart.Combine("templates"));
-        foreach (string file in Directory.GetFiles(Deploy.PathOf("chart"), "*", SearchOption.AllDirectories))
-        {
-            File.WriteAllText(chart.Combine(Path.GetRelativePath(Deploy.PathOf("chart"), file)), File.ReadAllText(file)
-                .Replace("(lookup \"apps/v1\" \"StatefulSet\" .Release.Namespace $name)", "(.Files.Get \"set\" | fromJson)", StringComparison.Ordinal)
-                .Replace("(lookup \"v1\" \"Pod\" $.Release.Namespace \"\")", "($.Files.Get \"pods\" | fromJson)", StringComparison.Ordinal));
-        }
-
+        using TemporaryDirectory chart = CopyChart();
         V1Pod[] pods =
         [
             new() { Metadata = new() { Name = "marekvs-1", Labels = Names.Labels(Example) }, Spec = PodWith(pod).Spec },
@@ -158,6 +181,22 @@ public sealed class ManifestTests
         Assert.Contains(
             isAllowed ? "kind: StatefulSet" : "would split the cluster",
             await HelmAsync($"template marekvs --set clusterSecret.key={keys[0]},clusterSecret.acceptedKey={keys[1]}", chart.Path));
+    }
+
+    /// <summary>Helm looks up nothing without a cluster, so a copy of the chart reads the installed objects from files.</summary>
+    private static TemporaryDirectory CopyChart()
+    {
+        var chart = new TemporaryDirectory();
+        Directory.CreateDirectory(chart.Combine("templates"));
+        foreach (string file in Directory.GetFiles(Deploy.PathOf("chart"), "*", SearchOption.AllDirectories))
+        {
+            File.WriteAllText(chart.Combine(Path.GetRelativePath(Deploy.PathOf("chart"), file)), File.ReadAllText(file)
+                .Replace("(lookup \"apps/v1\" \"StatefulSet\" .Release.Namespace $name)", "(.Files.Get \"set\" | fromJson)", StringComparison.Ordinal)
+                .Replace("(lookup \"v1\" \"Secret\" .Release.Namespace $name)", "(.Files.Get \"secret\" | fromJson)", StringComparison.Ordinal)
+                .Replace("(lookup \"v1\" \"Pod\" $.Release.Namespace \"\")", "($.Files.Get \"pods\" | fromJson)", StringComparison.Ordinal));
+        }
+
+        return chart;
     }
 
     private static void AssertSame(MarekvsCluster cluster, List<object> objects)

@@ -121,6 +121,7 @@ public sealed class ScalingTests : ModelTest
     public async Task Spec_ThatCannotWork_PausesAndSaysWhy()
     {
         World.Store.Add(World.Secret("empty", ("password", "")));
+        World.Store.Add(World.Secret("open", ("password", "any"), ("cluster-secret", "")));
         (string Said, ClusterSpec Spec)[] mistakes =
         [
             ("spec.paused", World.Usual with { Paused = true }),
@@ -131,6 +132,7 @@ public sealed class ScalingTests : ModelTest
             ("may not have MAREKVS_DATA_DIR", World.Usual with { Settings = new() { ["MAREKVS_DATA_DIR"] = "/tmp" } }),
             ("The Secret other does not exist", World.Usual with { SecretName = "other" }),
             ("The Secret empty has no password", World.Usual with { SecretName = "empty" }),
+            ("The Secret open has no cluster-secret", World.Usual with { SecretName = "open" }),
             ("The Secret empty has no tls.crt", World.Usual with { TlsSecretName = "empty" }),
         ];
         foreach ((string said, ClusterSpec spec) in mistakes)

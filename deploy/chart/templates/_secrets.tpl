@@ -36,3 +36,12 @@
 {{- end }}
 {{- end }}
 {{- end }}
+
+{{/* Refuses an empty cluster secret, with which nodes do not start. For a missing Secret or key, Kubernetes holds the pods back. */}}
+{{- define "marekvs.requireSecret" -}}
+{{- $name := .Values.secretName | default (include "marekvs.name" .) }}
+{{- $key := include "marekvs.secretKeys" . | splitList " " | first }}
+{{- if and (not .Values.tlsSecretName) (not (dig "data" $key "missing" (lookup "v1" "Secret" .Release.Namespace $name))) }}
+{{- fail (printf "the key %s of the Secret %s is empty, and nodes do not start without a cluster secret. Give it a long random value, upgrade, and delete all pods at once" $key $name) }}
+{{- end }}
+{{- end }}

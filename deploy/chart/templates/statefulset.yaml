@@ -20,6 +20,7 @@
 {{- if ne (dig "spec" "ordinals" "start" $firstNode $installed | int64) $firstNode }}
 {{- fail "region.index cannot be changed: every node would be replaced by an empty one" }}
 {{- end }}
+{{- include "marekvs.requireSecret" . }}
 {{- include "marekvs.checkSecrets" . }}
 {{- $scheme := ternary "HTTP" "HTTPS" (empty .Values.tlsSecretName) -}}
 apiVersion: apps/v1
