@@ -29,6 +29,7 @@ internal sealed class StatusDocument(
                     : node.IsDraining ? "draining"
                     : node.IsLoading ? "loading"
                     : "serving",
+                ["open"] = node.IsOpen,
                 ["refusal"] = cluster.Refusal,
                 ["writeRefusal"] = cluster.WriteRefusal,
                 ["runId"] = node.RunId,

@@ -51,6 +51,7 @@ public sealed class StatusTests
         Assert.AreEqual(7, self.GetProperty("id").GetInt32());
         Assert.AreEqual("alone", self.GetProperty("role").GetString());
         Assert.AreEqual("serving", self.GetProperty("state").GetString());
+        Assert.IsTrue(self.GetProperty("open").GetBoolean());
         Assert.AreEqual("active", member.GetProperty("state").GetString());
         Assert.AreEqual(NodeVersion.Marekvs, root.GetProperty("versions").GetProperty("marekvs").GetString());
         Assert.AreEqual("none", root.GetProperty("drain").GetProperty("handover").GetString());

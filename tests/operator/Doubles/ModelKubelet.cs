@@ -1,4 +1,6 @@
 using System.Net;
+using System.Text.Json;
+using System.Text.Json.Nodes;
 using k8s.Models;
 using Marekvs.Operator.Model;
 
@@ -12,9 +14,13 @@ internal sealed class ModelKubelet : IKubelet
     public const string HangingVersion = "hanging";
     public const string LonelyVersion = "lonely";
 
+    /// <summary>A version with this prefix has cluster protocol 14. The others have 13, and cannot open a volume that it has opened.</summary>
+    public const string NewProtocol = "14-";
+
     private const int RoundsToCopy = 2;
 
     private readonly Dictionary<int, Node> _nodes = [];
+    private readonly HashSet<int> _migrated = [];
 
     /// <summary>Nodes whose machine is gone.</summary>
     public HashSet<int> Lost { get; } = [];
@@ -34,11 +40,22 @@ internal sealed class ModelKubelet : IKubelet
     /// <summary>What Jobs fail with.</summary>
     public string? JobFailure { get; set; }
 
+    /// <summary>Whether nodes of different protocols serve clients.</summary>
+    public bool IsSplit => _nodes.Where(node => IsServing(node.Key)).DistinctBy(node => node.Value.Protocol).Count() > 1;
+
     public Task StartAsync(int id, V1Pod pod, ObjectStore store)
     {
         V1Container container = pod.Spec.Containers[0];
         container.Ports.Single(port => port.Name == "http").ContainerPort = id;
-        _nodes[id] = new Node { Version = container.Image.Split(':')[1] };
+        string tag = container.Image.Split(':')[1];
+        Node node = _nodes[id] = tag.StartsWith(NewProtocol, StringComparison.Ordinal)
+            ? new Node { Version = tag[NewProtocol.Length..], Protocol = 14 }
+            : new Node { Version = _migrated.Contains(id) ? BrokenVersion : tag, Protocol = 13 };
+        if (node is { Protocol: 14, Version: not (BrokenVersion or HangingVersion) })
+        {
+            _migrated.Add(id);
+        }
+
         Starts.Add(container.Env);
         return Changed($"start {id}");
     }
@@ -47,7 +64,8 @@ internal sealed class ModelKubelet : IKubelet
     {
         bool wasServing = IsServing(id);
         _nodes.Remove(id, out Node? node);
-        if (!IsCareless)
+        bool isSuperseded = !isForGood && node!.Protocol == 13 && _nodes.Keys.Any(other => IsServing(other) && _nodes[other].Protocol == 14);
+        if (!IsCareless && !isSuperseded)
         {
             Assert.IsTrue(!isForGood || node!.IsHandedOver, $"node {id} was removed before the others had taken over");
             Assert.IsTrue(
@@ -78,7 +96,8 @@ internal sealed class ModelKubelet : IKubelet
 
     private bool IsServing(int id) => IsUp(id) && _nodes[id] is { Drains: 0, Version: not HangingVersion };
 
-    private bool AreConnected(int id, int peer) => IsUp(peer) && _nodes[id].Version != LonelyVersion && _nodes[peer].Version != LonelyVersion;
+    private bool AreConnected(int id, int peer) =>
+        IsUp(peer) && _nodes[id].Protocol == _nodes[peer].Protocol && _nodes[id].Version != LonelyVersion && _nodes[peer].Version != LonelyVersion;
 
     private Task Changed(string what)
     {
@@ -91,21 +110,31 @@ internal sealed class ModelKubelet : IKubelet
         return Task.CompletedTask;
     }
 
-    private NodeReport Answer(int id, bool isDrain)
+    private JsonNode Answer(int id, bool isDrain)
     {
         Node node = IsUp(id) ? _nodes[id] : throw new HttpRequestException("Connection refused");
         node.Drains += isDrain ? 1 : 0;
         MemberFacts[] members =
             [.. _nodes.Keys.Select(peer => new MemberFacts(peer, IsServing(peer) ? "active" : "leaving", AreConnected(id, peer) ? 1 : 0))];
-        return Distort(new NodeReport(
-            new(id, IsServing(id) ? "serving" : node.Drains > 0 ? "draining" : "loading", UptimeSeconds: 100_000),
+        NodeReport report = Distort(new NodeReport(
+            new(id, IsServing(id) ? "serving" : node.Drains > 0 ? "draining" : "loading", UptimeSeconds: 100_000, Open: node.Version != HangingVersion),
             new(node.Copying, 2, members),
-            new(IsServing(id) ? "none" : "done", node.IsHandedOver), new(Writable: 1), new(0, MaxBytes: 100), new(0), new(0)));
+            new(IsServing(id) ? "none" : "done", node.IsHandedOver), new(Writable: 1), new(0, MaxBytes: 100), new(0), new(0), node.Protocol));
+        JsonObject status = JsonSerializer.SerializeToNode(report, JsonSerializerOptions.Web)!.AsObject();
+        if (node.Protocol == 13)
+        {
+            status.Remove("protocol");
+            status["node"]!.AsObject().Remove("open");
+        }
+
+        return status;
     }
 
     private sealed class Node
     {
         public required string Version { get; init; }
+
+        public required int Protocol { get; init; }
 
         public int Copying { get; set; }
 

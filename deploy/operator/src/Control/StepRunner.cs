@@ -32,8 +32,8 @@ internal sealed class StepRunner(IKubernetes api, NodeClient nodes, Observation 
         Step.Mark(var volume, var at) =>
             PatchAsync(volume, Annotation(volume, Names.RetiredAt, at?.ToString("O", CultureInfo.InvariantCulture))),
         Step.Drain(var node) => nodes.DrainAsync(node.Pod, seen.Secrets[seen.Spec.SecretName].Data[Names.PasswordKey], cancellation),
-        Step.Restart(var node) => api.CoreV1.DeleteNamespacedPodAsync(
-            node.Pod.Name(), _space, new V1DeleteOptions { Preconditions = new() { Uid = node.Pod.Uid() } }, cancellationToken: cancellation),
+        Step.Restart(var node) => DeleteAsync(node.Pod),
+        Step.RestartAll(var all) => Task.WhenAll(all.Select(node => DeleteAsync(node.Pod))),
 
         // The Job stays until its pods are gone, so that none of them works beside those of the next.
         Step.DeleteJob(var job) => api.BatchV1.DeleteNamespacedJobAsync(
@@ -42,6 +42,9 @@ internal sealed class StepRunner(IKubernetes api, NodeClient nodes, Observation 
         Step.SetFinalizer(bool isSet) => PatchAsync(seen.Cluster, ("/metadata/finalizers", Finalizers(isSet))),
         _ => throw new UnreachableException(),
     };
+
+    private Task<V1Pod> DeleteAsync(V1Pod pod) => api.CoreV1.DeleteNamespacedPodAsync(
+        pod.Name(), _space, new V1DeleteOptions { Preconditions = new() { Uid = pod.Uid() } }, cancellationToken: cancellation);
 
     private async Task AdoptAsync(IMetadata<V1ObjectMeta> orphan)
     {

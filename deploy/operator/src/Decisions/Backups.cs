@@ -36,7 +36,7 @@ internal static class Backups
     }
 
     public static V1Job? WantedJob(Observation seen) => (seen.Spec.Backups, Status(seen).Running) is ({ } backups, { } running)
-        ? ToolJob.Backup(seen.Cluster, backups, running.Name)
+        ? ToolJob.Backup(seen, backups, running.Name)
         : null;
 
     /// <summary>Notes how a Job has ended, however the cluster is.</summary>

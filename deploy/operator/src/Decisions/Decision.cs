@@ -48,6 +48,9 @@ internal abstract record Step
 
     public sealed record Restart(ObservedNode Node) : Step;
 
+    /// <summary>One request for each pod; the next round repeats those that fail.</summary>
+    public sealed record RestartAll(IReadOnlyList<ObservedNode> Nodes) : Step;
+
     public sealed record Expand(V1PersistentVolumeClaim Volume, ResourceQuantity Size) : Step;
 
     public sealed record Mark(V1PersistentVolumeClaim Volume, DateTime? RetiredAt) : Step;

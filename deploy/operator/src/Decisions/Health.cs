@@ -15,6 +15,7 @@ internal static class Health
     {
         IEnumerable<int> ids = seen.IdsThrough(through);
         return ids.Select(id => OfNode(id, seen.Node(id)))
+            .Concat(ids.Select(id => OfProtocols(seen.Node(seen.First)!.Report!, seen.Node(id)!.Report!)))
             .Concat(ids.Select(id => OfLinks(seen.Node(id)!.Report!, ids)))
             .Concat(ids.Select(id => OfCopies(seen.Node(id)!.Report!, seen)))
             .FirstOrDefault(trouble => trouble is not null);
@@ -52,6 +53,11 @@ internal static class Health
         { IsReady: false } => $"the pod of node {id} is not ready",
         _ => null,
     };
+
+    private static string? OfProtocols(NodeReport one, NodeReport other) => one.Protocol == other.Protocol
+        ? null
+        : $"node {one.Node.Id} has cluster protocol {one.Protocol} and node {other.Node.Id} has {other.Protocol}: " +
+            "spec.version must name a version with the newer one";
 
     private static string? OfCopies(NodeReport report, Observation seen)
     {

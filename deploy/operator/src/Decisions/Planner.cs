@@ -20,6 +20,7 @@ internal static class Planner
         Volumes.Reinstate(seen) ??
         Volumes.Expand(seen) ??
         OwnedObjects.UpdateTemplate(seen) ??
+        ProtocolChange.Complete(seen) ??
         ReportStuckPod(seen) ??
         AwaitKubernetes(seen) ??
         UndoForeignScaling(seen) ??

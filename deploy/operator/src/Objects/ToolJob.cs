@@ -13,11 +13,14 @@ internal static partial class ToolJob
     /// <summary>Whether a backup is one of that tool. The others consist of node backups.</summary>
     public static bool Handles(string backup) => NamePattern().IsMatch(backup);
 
-    public static V1Job Backup(MarekvsCluster cluster, BackupsSpec spec, string backup)
+    /// <summary>Runs the image of the first node. The spec may name a newer one, whose backup the running version could not restore.</summary>
+    public static V1Job Backup(Observation seen, BackupsSpec spec, string backup)
     {
-        V1PodSpec pod = Pod(cluster, "backup", spec.To, backup, "--from");
-        pod.Containers[0].Args = [.. pod.Containers[0].Args, "--warning-file=/dev/termination-log", $"--keep={spec.Keep}"];
-        return TransferJob.Job(cluster, pod, spec.TimeoutMinutes * 60);
+        V1PodSpec pod = Pod(seen.Cluster, "backup", spec.To, backup, "--from");
+        V1Container tool = pod.Containers[0];
+        tool.Image = seen.Node(seen.First)?.Pod.Spec.Containers.Single(container => container.Name == Names.Container).Image ?? tool.Image;
+        tool.Args = [.. tool.Args, "--warning-file=/dev/termination-log", $"--keep={spec.Keep}"];
+        return TransferJob.Job(seen.Cluster, pod, spec.TimeoutMinutes * 60);
     }
 
     /// <summary>The cluster is new and has no Service for clients yet, so its keys can only be those of an earlier attempt.</summary>
