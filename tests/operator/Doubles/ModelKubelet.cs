@@ -110,7 +110,7 @@ internal sealed class ModelKubelet : IKubelet
         return Task.CompletedTask;
     }
 
-    private JsonNode Answer(int id, bool isDrain)
+    private JsonObject Answer(int id, bool isDrain)
     {
         Node node = IsUp(id) ? _nodes[id] : throw new HttpRequestException("Connection refused");
         node.Drains += isDrain ? 1 : 0;
