@@ -44,11 +44,12 @@ internal abstract record Step
 
     public sealed record Adopt(IKubernetesObject<V1ObjectMeta> Orphan) : Step;
 
-    public sealed record SetEvictionPolicy(V1PodDisruptionBudget Budget) : Step;
-
     public sealed record Drain(ObservedNode Node) : Step;
 
     public sealed record Restart(ObservedNode Node) : Step;
+
+    /// <summary>One request for each pod; the next round repeats those that fail.</summary>
+    public sealed record RestartAll(IReadOnlyList<ObservedNode> Nodes) : Step;
 
     public sealed record Expand(V1PersistentVolumeClaim Volume, ResourceQuantity Size) : Step;
 

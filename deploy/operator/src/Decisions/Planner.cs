@@ -20,6 +20,7 @@ internal static class Planner
         Volumes.Reinstate(seen) ??
         Volumes.Expand(seen) ??
         OwnedObjects.UpdateTemplate(seen) ??
+        ProtocolChange.Complete(seen) ??
         ReportStuckPod(seen) ??
         AwaitKubernetes(seen) ??
         UndoForeignScaling(seen) ??
@@ -37,7 +38,6 @@ internal static class Planner
         Roll(seen) ??
         Scale(seen) ??
         Backups.BeginScheduled(seen) ??
-        OwnedObjects.UpdateBudget(seen) ??
         Volumes.AwaitExpansion(seen) ??
         new Decision(Phase.Ready, "Every partition has all its replicas" + Backups.Remark(seen));
 
