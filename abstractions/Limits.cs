@@ -20,6 +20,9 @@ public static class Limits
     /// <summary>The longest value, in bytes; Redis's own bound for a string.</summary>
     public const int ValueBytesMax = 512 * 1024 * 1024;
 
+    /// <summary>The longest key name that a client can write to. Keys with longer names can be read, deleted and imported.</summary>
+    public const int KeyNameBytesMax = 64 * 1024;
+
     /// <summary>A large value is stored in pages of this size. It is part of the data format.</summary>
     public const int ValuePageBytes = 16 * 1024;
 
@@ -210,6 +213,12 @@ public static class Limits
     /// <summary>How long a backup may hold up repair and sliced commands, while the nodes agree on its cut.</summary>
     public const int BackupCutSeconds = 30;
 
+    /// <summary>Elements that a negative count of SRANDMEMBER or a similar command may ask for.</summary>
+    public const int RepeatedDrawsMax = 5_000_000;
+
+    /// <summary>Bytes of a character class in a glob pattern. Matching reads it for each byte of a name.</summary>
+    public const int GlobClassBytesMax = 256;
+
     /// <summary>Slots that ARGETRANGE answers, as in Redis.</summary>
     public const int ArrayRangeSlotsMax = 1_000_000;
 
@@ -241,6 +250,12 @@ public static class Limits
 
     /// <summary>How deep arrays may lie in each other in what a script answers, as in Redis.</summary>
     public const int ScriptReplyDepthMax = 7995;
+
+    /// <summary>Values in the reply of a script. A table counts each time that it occurs.</summary>
+    public const int ScriptReplyValuesMax = 5_000_000;
+
+    /// <summary>Bytes of a script, a function library or a chunk that a script loads.</summary>
+    public const int ScriptSourceBytesMax = 2 * 1024 * 1024;
 
     /// <summary>Characters of an autocomplete suggestion, as in Redis.</summary>
     public const int SuggestionCharactersMax = 255;
@@ -275,6 +290,12 @@ public static class Limits
     /// <summary>Rows of such a sketch. An update writes one page in each.</summary>
     public const int SketchDepthMax = 1024;
 
+    /// <summary>Steps of one command on such a sketch, besides <see cref="SketchStepsPerItem"/>. A step is about the work of updating one counter.</summary>
+    public const int SketchStepsMax = 4_000_000;
+
+    /// <summary>Steps that each item adds to that limit. A sketch of ordinary dimensions needs fewer, so it takes any number of items.</summary>
+    public const int SketchStepsPerItem = 512;
+
     /// <summary>Incarnations of one node whose updates of a sketch are kept apart. A further one continues those of the oldest.</summary>
     public const int SketchPartsPerNodeMax = 4;
 
@@ -304,6 +325,9 @@ public static class Limits
 
     /// <summary>Keys in one <c>TS.NRANGE</c>, timestamps in one <c>FILTER_BY_TS</c>, and names in one <c>SELECTED_LABELS</c>.</summary>
     public const int TimeSeriesListMax = 1024;
+
+    /// <summary>Values in the reply of one <c>TS.NRANGE</c>: its rows times its columns.</summary>
+    public const int TimeSeriesJoinedValuesMax = 2_000_000;
 
     /// <summary>Aggregators for one time series in one query, as in Redis.</summary>
     public const int TimeSeriesAggregatorsMax = 16;
@@ -389,6 +413,9 @@ public static class Limits
     /// <summary>Open cursors of one node.</summary>
     public const int SearchCursorsMax = 1_024;
 
+    /// <summary>Terms in one FT.DICTADD or FT.DICTDEL of a client.</summary>
+    public const int SearchDictionaryTermsMax = 100_000;
+
     /// <summary>Seconds that a cursor may be idle.</summary>
     public const int SearchCursorIdleSeconds = 300;
 
@@ -404,7 +431,7 @@ public static class Limits
     /// <summary>Levels of filters and parentheses in a JSON path.</summary>
     public const int JsonPathNestingMax = 16;
 
-    /// <summary>Values that one JSON path may visit.</summary>
+    /// <summary>Values that one JSON path may visit, besides one pass over the records of its document. Slower steps count as several.</summary>
     public const int JsonPathVisitsMax = 10_000_000;
 
     /// <summary>Values that one JSON path may match.</summary>

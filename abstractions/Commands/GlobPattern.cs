@@ -14,6 +14,34 @@ public static class GlobPattern
 {
     private const int NoMatch = -1;
 
+    /// <summary>The error for a pattern that <see cref="IsTooComplex"/>.</summary>
+    public static Reply TooComplex =>
+        Reply.Error($"ERR a character class in a pattern may have at most {Limits.GlobClassBytesMax} bytes");
+
+    /// <summary>Whether a character class of a pattern exceeds <see cref="Limits.GlobClassBytesMax"/>. Check this before matching a client's
+    /// pattern against many names.</summary>
+    /// <param name="pattern">The pattern.</param>
+    public static bool IsTooComplex(ReadOnlySpan<byte> pattern)
+    {
+        while (pattern.Length > Limits.GlobClassBytesMax)
+        {
+            int length = pattern[0] switch
+            {
+                (byte)'[' => ReadClass(pattern, at: 1, value: 0, ignoreCase: false).End,
+                (byte)'\\' => 2,
+                _ => 1,
+            };
+            if (length > Limits.GlobClassBytesMax)
+            {
+                return true;
+            }
+
+            pattern = pattern[length..];
+        }
+
+        return false;
+    }
+
     /// <summary>Whether a pattern matches the whole of a text.</summary>
     /// <param name="pattern">The pattern.</param>
     /// <param name="text">The text.</param>
@@ -33,7 +61,13 @@ public static class GlobPattern
         {
             if (at < pattern.Length && pattern[at] == (byte)'*')
             {
-                afterStar = ++at;
+                int stars = pattern[at..].IndexOfAnyExcept((byte)'*');
+                if (stars < 0)
+                {
+                    return true;
+                }
+
+                afterStar = at += stars;
                 starTakesTo = position;
                 continue;
             }
@@ -55,7 +89,7 @@ public static class GlobPattern
             }
         }
 
-        return pattern[at..].TrimStart((byte)'*').IsEmpty;
+        return !pattern[at..].ContainsAnyExcept((byte)'*');
     }
 
     /// <summary>Matches one byte against the part of the pattern that begins at a position.</summary>
@@ -67,7 +101,7 @@ public static class GlobPattern
             case (byte)'?':
                 return at + 1;
             case (byte)'[':
-                return MatchClass(pattern, at + 1, value, ignoreCase);
+                return ReadClass(pattern, at + 1, value, ignoreCase) is (true, int end) ? end : NoMatch;
             case (byte)'\\' when at + 1 < pattern.Length:
                 at++;
                 break;
@@ -76,7 +110,7 @@ public static class GlobPattern
         return AreEqual(pattern[at], value, ignoreCase) ? at + 1 : NoMatch;
     }
 
-    private static int MatchClass(ReadOnlySpan<byte> pattern, int at, byte value, bool ignoreCase)
+    private static (bool IsMatch, int End) ReadClass(ReadOnlySpan<byte> pattern, int at, byte value, bool ignoreCase)
     {
         bool negated = at < pattern.Length && pattern[at] == (byte)'^';
         at += negated ? 1 : 0;
@@ -100,7 +134,7 @@ public static class GlobPattern
             }
         }
 
-        return found == negated ? NoMatch : Math.Min(at + 1, pattern.Length);
+        return (found != negated, Math.Min(at + 1, pattern.Length));
     }
 
     private static bool IsBetween(byte first, byte last, byte value, bool ignoreCase)

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using System.Text;
 using Marekvs.Abstractions.Records;
 using Marekvs.Abstractions.Resp;
 
@@ -22,6 +23,24 @@ public static class RandomElements
 
     /// <summary>Draws for each wanted element; as many are far from likely to be needed.</summary>
     private const long DrawsPerElement = 8;
+
+    /// <summary>Parses the arguments after the key: <c>count [option]</c>. A negative count allows repeats.</summary>
+    /// <param name="args">The command, with at least the count.</param>
+    /// <param name="option">The keyword that asks for values too, such as WITHSCORES; empty if the command has none.</param>
+    /// <param name="count">The count.</param>
+    /// <param name="hasOption">Whether the keyword is given.</param>
+    /// <param name="error">The reply if the arguments are invalid, or exceed <see cref="Limits.RepeatedDrawsMax"/>.</param>
+    public static bool TryParseCount(CommandArgs args, ReadOnlySpan<byte> option, out long count, out bool hasOption, out Reply error)
+    {
+        hasOption = args.Count == 4 && !option.IsEmpty && Ascii.EqualsIgnoreCase(args[3], option);
+        error = !RedisNumber.TryParseInt64(args[2], out count) ? Reply.Error(RespErrors.NotInteger)
+            : count == long.MinValue ? Reply.Error($"ERR value is out of range, value must between {-long.MaxValue} and {long.MaxValue}")
+            : args.Count > 3 && !hasOption ? Reply.SyntaxError
+            : hasOption && Math.Abs(count) > long.MaxValue / 2 ? Reply.Error("ERR value is out of range"u8)
+            : count < -Limits.RepeatedDrawsMax ? Reply.Error($"ERR value is out of range, a negative count must be at least {-Limits.RepeatedDrawsMax}")
+            : default;
+        return !error.IsError;
+    }
 
     /// <summary>Visits that many different elements, or all when there are not as many.</summary>
     /// <param name="keyspace">The call.</param>
@@ -56,7 +75,7 @@ public static class RandomElements
         ArgumentNullException.ThrowIfNull(type);
         ArgumentNullException.ThrowIfNull(answer);
         long count = wanted > FewElements ? key.Count(type) : 0;
-        if (count > FewElements && wanted > count / LargeWalkFromOneIn)
+        if (count > 0 && wanted > count / LargeWalkFromOneIn)
         {
             WriteFromWalk(call, key.Scan(type.Kind), count, wanted, answer);
             return;
@@ -76,7 +95,7 @@ public static class RandomElements
         Range[] draws = GC.AllocateUninitializedArray<Range>((int)wanted);
         var encoded = new RespWriter { ProtocolVersion = call.Writer.ProtocolVersion };
         Random random = call.Keyspace.Random;
-        (double shareAhead, long passed, int start) = (1, 0, 0);
+        (double shareAhead, long passed, int start, long replyBytes) = (1, 0, 0, 0);
         for (int i = 0; i < draws.Length; i++)
         {
             shareAhead *= Math.Pow(1 - random.NextDouble(), 1.0 / (draws.Length - i));
@@ -96,6 +115,13 @@ public static class RandomElements
             }
 
             draws[i] = start..encoded.Length;
+            replyBytes += encoded.Length - start;
+        }
+
+        if (replyBytes >= HeapRoom.AskFrom)
+        {
+            // A reply that cannot fit is refused before it fills the heap.
+            HeapRoom.OfProcess.Take(replyBytes <= Array.MaxLength ? replyBytes : long.MaxValue / 2);
         }
 
         random.Shuffle(draws);

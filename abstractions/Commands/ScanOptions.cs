@@ -112,6 +112,12 @@ public readonly ref struct ScanOptions
             }
         }
 
+        if (GlobPattern.IsTooComplex(pattern))
+        {
+            error = GlobPattern.TooComplex;
+            return false;
+        }
+
         options = new ScanOptions(count, pattern, typeName, noValues);
         return true;
     }

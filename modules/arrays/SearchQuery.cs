@@ -84,6 +84,7 @@ internal sealed class SearchQuery
         places.Add(at);
         return word.Is("RE"u8) && args[at + 1].Length > Limits.ExpressionBytesMax
             ? Reply.Error($"ERR regular expression is too long, maximum is {Limits.ExpressionBytesMax} bytes")
+            : word.Is("GLOB"u8) && GlobPattern.IsTooComplex(args[at + 1]) ? GlobPattern.TooComplex
             : Reply.Ok;
     }
 

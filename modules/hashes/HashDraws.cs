@@ -1,4 +1,3 @@
-using System.Text;
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Records;
 using Marekvs.Abstractions.Resp;
@@ -22,7 +21,7 @@ internal static class HashDraws
 
     private static Reply DrawMany(in CommandCall call)
     {
-        if (!TryParse(call.Args, out long wanted, out bool withValues, out Reply error))
+        if (!RandomElements.TryParseCount(call.Args, "WITHVALUES"u8, out long wanted, out bool withValues, out Reply error))
         {
             return error;
         }
@@ -48,19 +47,6 @@ internal static class HashDraws
         }
 
         return Reply.Written;
-    }
-
-    private static bool TryParse(CommandArgs args, out long wanted, out bool withValues, out Reply error)
-    {
-        withValues = args.Count == 4 && Ascii.EqualsIgnoreCase(args[3], "WITHVALUES"u8);
-        bool isNumber = RedisNumber.TryParseInt64(args[2], out wanted);
-        error = !isNumber ? Reply.Error(RespErrors.NotInteger)
-            : wanted == long.MinValue
-                ? Reply.Error($"ERR value is out of range, value must between {-long.MaxValue} and {long.MaxValue}")
-            : args.Count > 3 && !withValues ? Reply.SyntaxError
-            : withValues && Math.Abs(wanted) > long.MaxValue / 2 ? Reply.Error("ERR value is out of range"u8)
-            : default;
-        return !error.IsError;
     }
 
     private static void DrawDifferent(in CommandCall call, Key key, long wanted, bool withValues)

@@ -10,6 +10,11 @@ internal static class KeyWalks
 {
     internal static Reply Keys(in CommandCall call)
     {
+        if (GlobPattern.IsTooComplex(call.Args[1]))
+        {
+            return GlobPattern.TooComplex;
+        }
+
         if (call.TryStreamKeys(call.Args[1]))
         {
             return Reply.Written;

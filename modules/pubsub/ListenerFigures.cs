@@ -55,6 +55,11 @@ internal sealed class ListenerFigures(MessageHub hub)
                 $"ERR unknown subcommand or wrong number of arguments for '{shown}'. Try PUBSUB HELP.");
         }
 
+        if (call.Args.Count == 3 && GlobPattern.IsTooComplex(call.Args[2]))
+        {
+            return GlobPattern.TooComplex;
+        }
+
         List<byte[]> names = [.. hub.Names(kind)];
         for (int i = names.Count - 1; i >= 0 && call.Args.Count == 3; i--)
         {

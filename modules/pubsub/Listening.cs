@@ -13,6 +13,14 @@ internal sealed class Listening(MessageHub hub, SubscriptionKind kind, string pr
 
     internal Reply Begin(in CommandCall call)
     {
+        for (int i = 1; kind == SubscriptionKind.Pattern && i < call.Args.Count; i++)
+        {
+            if (GlobPattern.IsTooComplex(call.Args[i]))
+            {
+                return GlobPattern.TooComplex;
+            }
+        }
+
         for (int i = 1; i < call.Args.Count; i++)
         {
             hub.Subscribe(call.Session, kind, call.Args[i]);

@@ -104,14 +104,9 @@ internal static class SetDraws
 
     private static Reply DrawMany(in CommandCall call)
     {
-        if (!RedisNumber.TryParseInt64(call.Args[2], out long wanted))
+        if (!RandomElements.TryParseCount(call.Args, option: default, out long wanted, out _, out Reply error))
         {
-            return Reply.Error(RespErrors.NotInteger);
-        }
-
-        if (wanted == long.MinValue)
-        {
-            return Reply.Error($"ERR value is out of range, value must between {-long.MaxValue} and {long.MaxValue}");
+            return error;
         }
 
         if (!call.TryOpen(call.Args[1], SetRecord.Type, out Key key))

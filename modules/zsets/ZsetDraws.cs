@@ -1,4 +1,3 @@
-using System.Text;
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Records;
 using Marekvs.Abstractions.Resp;
@@ -44,7 +43,7 @@ internal static class ZsetDraws
 
     private static Reply DrawMany(in CommandCall call)
     {
-        if (!TryParse(call.Args, out long wanted, out bool withScores, out Reply error))
+        if (!RandomElements.TryParseCount(call.Args, "WITHSCORES"u8, out long wanted, out bool withScores, out Reply error))
         {
             return error;
         }
@@ -84,18 +83,5 @@ internal static class ZsetDraws
 
         chosen.WriteTo(call.Writer, withScores);
         return Reply.Written;
-    }
-
-    private static bool TryParse(CommandArgs args, out long wanted, out bool withScores, out Reply error)
-    {
-        withScores = args.Count == 4 && Ascii.EqualsIgnoreCase(args[3], "WITHSCORES"u8);
-        bool isNumber = RedisNumber.TryParseInt64(args[2], out wanted);
-        error = !isNumber ? Reply.Error(RespErrors.NotInteger)
-            : wanted == long.MinValue
-                ? Reply.Error($"ERR value is out of range, value must between {-long.MaxValue} and {long.MaxValue}")
-            : args.Count > 3 && !withScores ? Reply.SyntaxError
-            : withScores && Math.Abs(wanted) > long.MaxValue / 2 ? Reply.Error("ERR value is out of range"u8)
-            : default;
-        return !error.IsError;
     }
 }

@@ -73,7 +73,9 @@ internal static class VectorReads
             return Reply.Error("ERR COUNT value is not an integer"u8);
         }
 
-        return wanted == 0 ? Reply.EmptyArray : DrawMany(call, Open(call), wanted);
+        return !RandomElements.TryParseCount(call.Args, option: default, out _, out _, out Reply error) ? error
+            : wanted == 0 ? Reply.EmptyArray
+            : DrawMany(call, Open(call), wanted);
     }
 
     public static Reply Range(in CommandCall call)

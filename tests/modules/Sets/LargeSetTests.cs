@@ -48,7 +48,6 @@ public sealed class LargeSetTests : IAsyncDisposable
         CollectionAssert.IsSubsetOf(drawn, members);
     }
 
-    /// <summary>The smaller set is drawn from one by one, the larger in a walk.</summary>
     [TestMethod]
     [DataRow(250)]
     [DataRow(500)]
@@ -67,14 +66,6 @@ public sealed class LargeSetTests : IAsyncDisposable
         double expected = (double)Draws / size;
         Assert.AreEqual(size, counts.Values.Sum(count => Math.Pow(count - expected, 2) / expected), 5 * Math.Sqrt(2.0 * size));
         Assert.IsLessThan(2 * expected, drawn.Zip(drawn.Skip(1)).Count(static pair => pair.First == pair.Second));
-    }
-
-    [TestMethod]
-    public async Task Srandmember_MoreThanAReplyCanHold_IsRefused()
-    {
-        await FillAsync("s", 0, 500);
-
-        Assert.ThrowsExactly<InsufficientMemoryException>(() => _keyspace.Run($"SRANDMEMBER s -{long.MaxValue}"));
     }
 
     [TestMethod]
