@@ -72,6 +72,7 @@ internal static class ConnectionBasics
         session.Database = 0;
         session.NoTouch = false;
         session.NoEvict = false;
+        session.IsImporting = false;
         session.State = session.State.Clear();
         session.Transaction.End();
         session.Clients.Messages.Leave(session);

@@ -63,6 +63,10 @@ internal static class ConnectionClient
             {
                 ((Session)call.Session).Capabilities = FollowsRedirects;
             }
+            else if (Ascii.EqualsIgnoreCase(call.Args[i], "import"u8))
+            {
+                ((Session)call.Session).IsImporting = true;
+            }
         }
 
         return Reply.Ok;

@@ -183,6 +183,11 @@ internal sealed class Dispatcher
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private Step Start(Session session, CommandEntry entry, CommandArgs args, ReadOnlySpan<byte> behind)
     {
+        if (KeyNameLimit.IsExceeded(entry.Spec, args) && !session.IsImporting)
+        {
+            return Reject(session, entry, KeyNameLimit.Error);
+        }
+
         if ((session.Flags != SessionFlags.None || _clients.NeedsAttention) && Admit(session, entry, args) is Step step)
         {
             return step;

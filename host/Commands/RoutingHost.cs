@@ -27,8 +27,8 @@ internal sealed class RoutingHost(CommandTable table, ClientRegistry clients, Fu
         return errors.Count == 0 && users.Count == 1 ? new AclUser(users.Keys.Single(), users.Values.Single()) : null;
     }
 
-    /// <remarks>The dispatcher has admitted the current command. Of its checks, only ACL rules and pauses differ between data commands.
-    /// </remarks>
+    /// <remarks>The dispatcher has admitted the current command. Of its checks, only key names, ACL rules and pauses differ between data
+    /// commands.</remarks>
     public void ReadAhead(IRoutedSession client, ReadOnlySpan<byte> input, Func<Call, bool> accept)
     {
         var reader = new RespReader();
@@ -37,6 +37,7 @@ internal sealed class RoutingHost(CommandTable table, ClientRegistry clients, Fu
         {
             CommandArgs args = reader.Args(input);
             if (table.FindOffered(args, out _) is not { } entry || !entry.Spec.Accepts(args.Count) || clients.Pause.Holds(entry.Spec) ||
+                KeyNameLimit.IsExceeded(entry.Spec, args) ||
                 (client.AccessRules is AclUser user && !user.Rules.Check(entry, args, client.Database).IsNone) ||
                 !accept(new Call(entry.Spec, args)))
             {

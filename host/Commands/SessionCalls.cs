@@ -85,6 +85,11 @@ internal sealed class SessionCalls : NestedCalls
             return "ERR Can not execute the command on a stale replica"u8;
         }
 
+        if (KeyNameLimit.IsExceeded(command, args) && !Keyspace.IsOfMaster)
+        {
+            return KeyNameLimit.Error;
+        }
+
         if (_caller?.AccessRules is not AclUser user)
         {
             return default;

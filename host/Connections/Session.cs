@@ -181,6 +181,9 @@ internal sealed class Session : IRoutedSession, IClientSession, IThreadPoolWorkI
     /// <summary>Whether it asked not to be closed for memory (CLIENT NO-EVICT).</summary>
     public bool NoEvict { get; set; }
 
+    /// <summary>Whether it loads existing data, whose key names may exceed the limit (CLIENT CAPA import).</summary>
+    public bool IsImporting { get; set; }
+
     /// <summary>Whether it is fed every command (MONITOR).</summary>
     public bool IsMonitor { get; set; }
 

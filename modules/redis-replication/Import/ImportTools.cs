@@ -52,6 +52,9 @@ internal sealed class ImportTools(IToolCall call, Terminal terminal)
         opening.ReadsModule = AskAboutModules(target);
         RdbSource[] sources = [.. Open(opening)];
         using ServerConnection node = Connect(target, sources.SelectMany(source => source.Survey.KeysByDatabase.Keys).Distinct());
+
+        // Lifts the limit on key names. If the user lacks the command, such keys are reported as left out.
+        node.Ask("CLIENT", "CAPA", "import");
         bool isWhole = true;
         foreach (RdbSource source in sources)
         {

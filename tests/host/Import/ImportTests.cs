@@ -92,6 +92,16 @@ public sealed class ImportTests : IDisposable
     }
 
     [TestMethod]
+    public async Task Import_KeepsKeyNamesBeyondTheLimit()
+    {
+        string name = new('k', Abstractions.Limits.KeyNameBytesMax + 1);
+        await using TestNode node = await AclNode.StartAsync();
+        using RedisConnection client = node.Connect();
+        Run(0, With(name, "1"), [.. ImportTo(node), "-"]);
+        Assert.AreEqual("$1\r\n1\r\n", client.Run($"GET {name}"));
+    }
+
+    [TestMethod]
     public async Task Import_WithTheEndMarkOfADisklessTransfer_Loads()
     {
         await using TestNode node = await AclNode.StartAsync();

@@ -172,6 +172,17 @@ public sealed class RoutedPipelineTests : IAsyncDisposable
     }
 
     [TestMethod]
+    public async Task Command_WithATooLongKeyName_IsNotForwardedWithOthers()
+    {
+        string name = "{k}" + new string('n', Limits.KeyNameBytesMax);
+        await using NodeRunner node = new(_router);
+        MemoryConnection client = node.Connect();
+        await client.SendAsync($"BAG.LAST k\r\n*2\r\n$8\r\nBAG.LAST\r\n${name.Length}\r\n{name}\r\n");
+        Assert.AreEqual("k", await ServeAsync(0));
+        await ExpectAsync(client, Bulks("d") + Testing.Resp.Error("ERR a key name may have at most 65536 bytes"));
+    }
+
+    [TestMethod]
     public async Task Owner_StopsAtLongReplies()
     {
         string name = new('n', Limits.RoutedPipelineBytesMax);
