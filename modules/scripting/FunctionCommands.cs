@@ -37,6 +37,12 @@ internal sealed class FunctionCommands(FunctionCatalog catalog, ScriptWatch watc
 
         try
         {
+            // The commands of a Redis master have no connection, and must not be refused.
+            if (call.Session.Id != 0)
+            {
+                Script.CheckLength(call.Args[^1]);
+            }
+
             FunctionLibrary library = catalog.Read(call.Args[^1]);
             call.Session.HoldReply(catalog.Add([library], replaces, name => $"Library '{name}' already exists"));
             return Reply.Bulk(Encoding.Latin1.GetBytes(library.Name));

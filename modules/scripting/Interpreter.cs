@@ -26,6 +26,7 @@ internal sealed class Interpreter
         Lua = new LuaState
         {
             MemoryMax = Limits.ScriptBytesMax,
+            SourceBytesMax = Limits.ScriptSourceBytesMax,
             CheckHeap = static () =>
             {
                 HeapRoom.OfProcess.Take(0);

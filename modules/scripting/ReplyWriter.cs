@@ -19,7 +19,10 @@ internal ref struct ReplyWriter(RespWriter writer, bool isResp3)
     private static readonly LuaValue Map = LuaValue.FromText("map");
     private static readonly LuaValue Set = LuaValue.FromText("set");
 
+    private readonly int _mark = writer.Length;
     private Stack<Level>? _levels;
+    private long _values;
+    private int _cutOff;
 
     private enum Shape
     {
@@ -29,6 +32,7 @@ internal ref struct ReplyWriter(RespWriter writer, bool isResp3)
     }
 
     /// <summary>Writes a value.</summary>
+    /// <exception cref="LuaException">The reply is too large, as it can be if tables or strings repeat. Nothing is written.</exception>
     public void Write(in LuaValue value)
     {
         WriteOne(value);
@@ -37,11 +41,24 @@ internal ref struct ReplyWriter(RespWriter writer, bool isResp3)
             if (level.TryStep(out LuaValue next))
             {
                 WriteOne(next);
+                CheckLimits();
             }
             else
             {
                 _levels.Pop();
             }
+        }
+    }
+
+    /// <summary>As in Redis, one branch that is too deep ends in an error value. A table that contains itself twice has endlessly many.</summary>
+    private readonly void CheckLimits()
+    {
+        if (_cutOff > 1 || _values > Limits.ScriptReplyValuesMax || writer.Length - _mark > Limits.ValueBytesMax)
+        {
+            writer.RollBackTo(_mark);
+            throw new LuaException(_cutOff > 1
+                ? "reached lua stack limit"
+                : $"the reply of a script may have at most {Limits.ScriptReplyValuesMax} values and {Limits.ValueBytesMax} bytes");
         }
     }
 
@@ -90,6 +107,7 @@ internal ref struct ReplyWriter(RespWriter writer, bool isResp3)
         if (_levels?.Count >= Limits.ScriptReplyDepthMax)
         {
             writer.Error("ERR reached lua stack limit"u8);
+            _cutOff++;
         }
         else if (ReplyReader.MessageOf(value) is byte[] message)
         {
@@ -114,13 +132,15 @@ internal ref struct ReplyWriter(RespWriter writer, bool isResp3)
         }
         else if (table.Get(Map).AsTable() is LuaTable map)
         {
-            writer.Map(CountPairs(map));
-            Enter(map, Shape.Map);
+            int pairs = CountPairs(map);
+            writer.Map(pairs);
+            Enter(map, Shape.Map, 2L * pairs);
         }
         else if (table.Get(Set).AsTable() is LuaTable set)
         {
-            writer.Set(CountPairs(set));
-            Enter(set, Shape.Set);
+            int members = CountPairs(set);
+            writer.Set(members);
+            Enter(set, Shape.Set, members);
         }
         else
         {
@@ -138,11 +158,14 @@ internal ref struct ReplyWriter(RespWriter writer, bool isResp3)
         }
 
         writer.Array(count);
-        Enter(table, Shape.Array);
+        Enter(table, Shape.Array, count);
     }
 
-    private void Enter(LuaTable table, Shape shape) =>
+    private void Enter(LuaTable table, Shape shape, long values)
+    {
+        _values += values;
         (_levels ??= new Stack<Level>()).Push(new Level(table, shape));
+    }
 
     private void WriteBigNumber(byte[] digits)
     {

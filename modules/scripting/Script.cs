@@ -1,4 +1,5 @@
 using System.Text;
+using Marekvs.Abstractions;
 using Marekvs.Lua;
 
 namespace Marekvs.Modules.Scripting;
@@ -49,6 +50,7 @@ internal sealed class Script
     /// <exception cref="ScriptException">It is not written as it has to be.</exception>
     public static Script Compile(ReadOnlySpan<byte> source, ScriptDigest digest, CommonSettings settings)
     {
+        CheckLength(source);
         ScriptFlags flags = ScriptFlags.Unsaid;
         int header = 0;
         if (ScriptHeader.IsIn(source))
@@ -67,6 +69,15 @@ internal sealed class Script
         {
             throw new ScriptException(
                 "Error compiling script (new function): " + Encoding.Latin1.GetString(error.Value.ToBytes() ?? []));
+        }
+    }
+
+    /// <exception cref="ScriptException">The source of a script or library is too long to compile.</exception>
+    public static void CheckLength(ReadOnlySpan<byte> source)
+    {
+        if (source.Length > Limits.ScriptSourceBytesMax)
+        {
+            throw new ScriptException($"a script or library may have at most {Limits.ScriptSourceBytesMax} bytes");
         }
     }
 }

@@ -17,6 +17,11 @@ public sealed class InterpreterTests
     [DataRow("while true do pcall(function() while true do end end) end")]
     [DataRow("for k in function() return 1 end do end")]
     [DataRow("return (('a'):rep(40)):find(('a?'):rep(40) .. ('a'):rep(40))")]
+    [DataRow("local function f() xpcall(f, f) error('again') end f()")]
+    [DataRow("local t = {} for i = 1, 60 do t = {t, t} end return cjson.encode(t)")]
+    [DataRow("local t = {} for i = 1, 9 do t[i] = t end return cmsgpack.pack(t)")]
+    [DataRow("table.insert({}, -2^31, 1)")]
+    [DataRow("local t, s = {}, ('x'):rep(1e6) local a, b = s .. 'a', s .. 'b' for i = 1, 1e5 do t[i] = i % 2 == 0 and a or b end table.sort(t)")]
     [DataRow("local c = coroutine.wrap(function() while true do coroutine.yield() end end) while true do c() end")]
     public void Stop_EndsWhateverRuns(string script)
     {
@@ -113,6 +118,9 @@ public sealed class InterpreterTests
         ["local t = setmetatable({}, {}) getmetatable(t).__index = function(t, k) return t[k + 1] end return t[1]", true],
         ["local function f(n) return 1 + f(n + 1) end return f(1)", true],
         ["local function f() return pcall(f) end return tostring(f())", false],
+        ["local function f() return xpcall(f, f) end return f()", false],
+        ["local function f() return xpcall(error, f) end return f()", false],
+        ["local function f() return coroutine.wrap(function() return xpcall(f, f) end)() end return f()", false],
         ["return ('a'):rep(2000):match('.-b')", false],
         ["local f = coroutine.wrap(function(g) return g(g) end) return f(function(g) return coroutine.wrap(g)(g) end)", true],
     ];

@@ -155,4 +155,13 @@ public readonly struct HostCall
 
     /// <summary>Where the arguments begin on the stack.</summary>
     internal int First => _first;
+
+    /// <summary>Lets a long loop of a library function be stopped, and its memory be checked, like a loop of the script.</summary>
+    internal void Poll()
+    {
+        if (State.IsRequested)
+        {
+            State.Answer(Thread);
+        }
+    }
 }

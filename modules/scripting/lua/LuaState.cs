@@ -54,6 +54,9 @@ public sealed class LuaState
     /// <summary>Bytes that a script may hold.</summary>
     public long MemoryMax { get; init; } = 64 << 20;
 
+    /// <summary>Bytes that <c>load</c> and <c>loadstring</c> compile at most. Compiling cannot be stopped.</summary>
+    public int SourceBytesMax { get; init; } = int.MaxValue;
+
     /// <summary>Called while a script allocates; may throw to end it. Returns whether the heap is so tight that the next call
     /// cannot wait for <see cref="LookAtMemory"/>.</summary>
     public Func<bool>? CheckHeap { get; init; }

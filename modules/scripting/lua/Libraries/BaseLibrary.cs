@@ -206,6 +206,7 @@ internal static class BaseLibrary
     private static int Protect(HostCall call, int arguments, in LuaValue handler)
     {
         LuaThread thread = call.Thread;
+        LuaValue value;
         try
         {
             thread.Call(call.First, arguments, wanted: -1);
@@ -215,9 +216,23 @@ internal static class BaseLibrary
         catch (LuaException error) when (error is not LuaStoppedException)
         {
             // Errors of commands are tables; Redis's own pcall gives scripts their text.
-            LuaValue value = error.Value.AsTable()?.Get("err") is { } text && text.AsBytes() is not null ? text : error.Value;
-            return call.Return(
-                LuaValue.FromBoolean(false), handler.IsNil ? value : call.Invoke(handler, value, LuaValue.Nil));
+            value = error.Value.AsTable()?.Get("err") is { } text && text.AsBytes() is not null ? text : error.Value;
+        }
+
+        // A catch block runs on top of the frames that have thrown, so the handler must be called outside it.
+        return call.Return(LuaValue.FromBoolean(false), handler.IsNil ? value : Handle(call, handler, value));
+    }
+
+    /// <summary>Calls the error handler of <c>xpcall</c>. As in Lua 5.1, its own error does not propagate.</summary>
+    private static LuaValue Handle(HostCall call, in LuaValue handler, in LuaValue value)
+    {
+        try
+        {
+            return call.Invoke(handler, value, LuaValue.Nil);
+        }
+        catch (LuaException error) when (error is not LuaStoppedException)
+        {
+            return LuaValue.FromText("error in error handling");
         }
     }
 
@@ -290,7 +305,7 @@ internal static class BaseLibrary
     {
         var source = new ByteBuffer();
         LuaValue reader = call.Any(1);
-        while (call.Invoke(reader, LuaValue.Nil, LuaValue.Nil) is { IsNil: false } piece)
+        while (source.Length <= call.State.SourceBytesMax && call.Invoke(reader, LuaValue.Nil, LuaValue.Nil) is { IsNil: false } piece)
         {
             byte[] text = piece.AsBytes() ?? throw call.Error("reader function must return a string");
             if (text.Length == 0)
@@ -306,6 +321,11 @@ internal static class BaseLibrary
 
     private static int Load(HostCall call, byte[] source, string name, string? fullName)
     {
+        if (source.Length > call.State.SourceBytesMax)
+        {
+            return call.Return(LuaValue.Nil, LuaValue.FromText($"a chunk may have at most {call.State.SourceBytesMax} bytes"));
+        }
+
         try
         {
             Prototype prototype = Prototype.Compile(source, NameChunk(name), fullName);

@@ -17,6 +17,7 @@ internal sealed class JsonWriter(HostCall call, JsonSettings settings)
 
     public void Write(in LuaValue value, int depth = 0)
     {
+        call.Poll();
         if (value.AsBytes() is byte[] text)
         {
             WriteText(text);

@@ -28,7 +28,7 @@ internal static class MessagePackLibrary
             throw call.ArgumentError(0, "MessagePack pack needs input.");
         }
 
-        var writer = new MessagePackWriter();
+        var writer = new MessagePackWriter(call);
         for (int i = 1; i <= call.Count; i++)
         {
             writer.Write(call[i]);

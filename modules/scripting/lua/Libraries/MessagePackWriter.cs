@@ -3,7 +3,7 @@ using System.Buffers.Binary;
 namespace Marekvs.Lua.Libraries;
 
 /// <summary>Writes values as MessagePack, each in its shortest form.</summary>
-internal sealed class MessagePackWriter
+internal sealed class MessagePackWriter(HostCall call)
 {
     /// <summary>What lies deeper becomes nil, as in Redis.</summary>
     private const int DepthMax = 16;
@@ -14,6 +14,7 @@ internal sealed class MessagePackWriter
 
     public void Write(in LuaValue value, int depth = 0)
     {
+        call.Poll();
         if (value.AsBytes() is byte[] text)
         {
             WriteLength(text.Length, small: 32, 0xA0, one: 0xD9, two: 0xDA);

@@ -74,10 +74,7 @@ internal ref struct PatternMatcher
             throw _call.Error("pattern too complex");
         }
 
-        if (_call.State.IsRequested)
-        {
-            _call.State.Answer(_call.Thread);
-        }
+        _call.Poll();
 
         int end = MatchSequence(at, from);
         _depth--;

@@ -47,6 +47,8 @@ internal static class TableLibrary
                 int position = call.Integer(2);
                 for (int i = Math.Max(end, position); i > position; i--)
                 {
+                    // The position may be far below 1.
+                    call.Poll();
                     table.Set(i, table.Get(i - 1));
                 }
 

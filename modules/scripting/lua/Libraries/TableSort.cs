@@ -115,6 +115,9 @@ internal static class TableSort
         table.Set(second, value);
     }
 
-    private static bool IsBefore(HostCall call, in LuaValue left, in LuaValue right, in LuaValue order) =>
-        order.IsNil ? Operations.IsLess(call.Thread, left, right) : !call.Invoke(order, left, right).IsFalse;
+    private static bool IsBefore(HostCall call, in LuaValue left, in LuaValue right, in LuaValue order)
+    {
+        call.Poll();
+        return order.IsNil ? Operations.IsLess(call.Thread, left, right) : !call.Invoke(order, left, right).IsFalse;
+    }
 }
