@@ -14,6 +14,9 @@ namespace Marekvs.Modules.Json;
 /// <summary>JSON.GET, JSON.MGET and JSON.RESP.</summary>
 internal static class JsonReads
 {
+    /// <summary>If JSON.MGET names a key again, a text of this size is copied instead of being formatted again.</summary>
+    private const int ReusedBytesMin = 1024;
+
     [ThreadStatic]
     private static RecordWriter? _buffer;
 
@@ -34,18 +37,30 @@ internal static class JsonReads
     public static Reply GetMany(in CommandCall call)
     {
         JsonPath path = PathAt(call, call.Args.Count - 1, mayCompute: true);
-        call.Writer.Array(call.Args.Count - 2);
+        RespWriter writer = call.Writer;
+        int mark = writer.Length;
+        Dictionary<byte[], Range>? written = null;
+        writer.Array(call.Args.Count - 2);
         for (int i = 1; i < call.Args.Count - 1; i++)
         {
             Key key = call.Open(call.Args[i]);
-            MatchList? matches = key.Type == JsonKey.Type && JsonNode.RootOf(key) is { } root ? path.Select(key, root) : null;
-            if (matches is null || (path.IsLegacy && matches.Count == 0))
+            int start = writer.Length;
+            if (written is not null && written.TryGetValue(key.Name.ToArray(), out Range earlier))
             {
-                call.Writer.Nil();
+                writer.Raw(writer.Written[earlier]);
             }
             else
             {
-                call.Writer.Bulk((path.IsLegacy ? new JsonText().Write(key, matches.First!) : matches.WriteTo(key, new JsonText())).Written);
+                WriteOneOfMany(writer, key, path);
+                if (writer.Length - start >= ReusedBytesMin)
+                {
+                    (written ??= new(BytesComparer.Instance))[key.Name.ToArray()] = start..writer.Length;
+                }
+            }
+
+            if (writer.Length - mark > Limits.ValueBytesMax)
+            {
+                throw new JsonCommandException($"ERR the reply exceeds {Limits.ValueBytesMax} bytes; read fewer keys at once");
             }
         }
 
@@ -57,6 +72,19 @@ internal static class JsonReads
         AtMost(call, 3);
         JsonPath path = PathAt(call, 2, mayCompute: true);
         return JsonKey.Open(call, 1, out Key key) is { } root ? JsonQueries.Answer(call, key, root, path, type: null, WriteResp) : Reply.Nil;
+    }
+
+    private static void WriteOneOfMany(RespWriter writer, Key key, JsonPath path)
+    {
+        MatchList? matches = key.Type == JsonKey.Type && JsonNode.RootOf(key) is { } root ? path.Select(key, root) : null;
+        if (matches is null || (path.IsLegacy && matches.Count == 0))
+        {
+            writer.Nil();
+        }
+        else
+        {
+            writer.Bulk((path.IsLegacy ? new JsonText().Write(key, matches.First!) : matches.WriteTo(key, new JsonText())).Written);
+        }
     }
 
     private static Reply Get(in CommandCall call, JsonText text)

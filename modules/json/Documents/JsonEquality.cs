@@ -6,7 +6,8 @@ namespace Marekvs.Modules.Json.Documents;
 /// <summary>Compares values deeply. The order of members does not count.</summary>
 /// <param name="isStrict">Whether 1 differs from 1.0.</param>
 /// <param name="onVisit">Called for each value that is compared.</param>
-internal sealed class JsonEquality(bool isStrict, Action<JsonNode>? onVisit = null)
+/// <param name="onCount">Called with the number of children of two containers that are compared.</param>
+internal sealed class JsonEquality(bool isStrict, Action<JsonNode>? onVisit = null, Action<long>? onCount = null)
 {
     public bool AreEqual(Key key, JsonNode left, JsonNode right)
     {
@@ -22,7 +23,9 @@ internal sealed class JsonEquality(bool isStrict, Action<JsonNode>? onVisit = nu
             return left.Value.Span.SequenceEqual(right.Value.Span);
         }
 
-        if (left.Count(key) != right.Count(key))
+        (long leftCount, long rightCount) = (left.Count(key), right.Count(key));
+        onCount?.Invoke(leftCount + rightCount);
+        if (leftCount != rightCount)
         {
             return false;
         }
@@ -31,6 +34,12 @@ internal sealed class JsonEquality(bool isStrict, Action<JsonNode>? onVisit = nu
         using ChildCursor children = right.Children(key);
         while (children.Next(key) is { } child)
         {
+            if (elements is null)
+            {
+                // Finding a member searches the packed ones.
+                onVisit?.Invoke(left);
+            }
+
             if ((elements is null ? JsonObject.Find(key, left, child.Name) : elements.Next(key)) is not { } other || !AreEqual(key, other, child))
             {
                 return false;

@@ -17,6 +17,7 @@ internal sealed class JsonNode
     private bool? _hasParts;
     private bool? _hasDeepParts;
     private bool? _hasIncrements;
+    private bool _isReadTaken;
 
     private JsonNode(JsonNode? parent, ReadOnlyMemory<byte> name, int ordinal, ReadOnlyMemory<byte> value) =>
         (Parent, Name, Ordinal, Value, Pending) = (parent, name, ordinal, value, parent?.Pending);
@@ -121,6 +122,14 @@ internal sealed class JsonNode
         }
 
         return bytes;
+    }
+
+    /// <summary>True once if it was read from a record of its own, so that a limit on work counts that read once.</summary>
+    public bool TakeRecordRead()
+    {
+        bool isFirst = !_isReadTaken;
+        _isReadTaken = true;
+        return isFirst && !Head.IsEmpty;
     }
 
     /// <summary>Whether there are records of values below it.</summary>

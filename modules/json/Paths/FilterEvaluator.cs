@@ -13,7 +13,7 @@ internal sealed class FilterEvaluator(PathEvaluator path)
     /// <summary>Compiling a pattern counts as this many visits, which also bounds how many are held.</summary>
     private const int VisitsPerPattern = Limits.JsonPathVisitsMax / 100;
 
-    private readonly JsonEquality _equality = new(isStrict: false, path.Visit);
+    private readonly JsonEquality _equality = new(isStrict: false, path.Visit, path.Charge);
     private readonly Dictionary<string, Regex?> _patterns = [];
 
     public bool Holds(Key key, Expression expression, JsonNode current)
@@ -90,8 +90,8 @@ internal sealed class FilterEvaluator(PathEvaluator path)
             "subsetof" => areArrays && !HasElement(key, left, right, isContained: false),
             "anyof" => areArrays && HasElement(key, left, right, isContained: true),
             "noneof" => areArrays && !HasElement(key, left, right, isContained: true),
-            "size" or "sizeof" => right.IsNumber && PathFunctions.LengthOf(key, left) == right.Number(key).Float,
-            "empty" => right.Type == JsonType.Boolean && PathFunctions.LengthOf(key, left) is long length && (length == 0) == right.IsTrue,
+            "size" or "sizeof" => right.IsNumber && PathFunctions.LengthOf(path, key, left) == right.Number(key).Float,
+            "empty" => right.Type == JsonType.Boolean && PathFunctions.LengthOf(path, key, left) is long length && (length == 0) == right.IsTrue,
             _ => left.Type == JsonType.String && right.Type == JsonType.String &&
                 Compile(right.Text, isWhole: name == "match")?.IsMatch(Encoding.UTF8.GetString(left.Text)) == true,
         };
@@ -101,7 +101,7 @@ internal sealed class FilterEvaluator(PathEvaluator path)
     {
         for (ChildCursor elements = array.Children(key); elements.Next(key) is { } element;)
         {
-            if (_equality.AreEqual(key, element, value))
+            if (_equality.AreEqual(key, value, element))
             {
                 return true;
             }

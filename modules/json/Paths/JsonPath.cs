@@ -49,9 +49,9 @@ internal sealed record JsonPath(byte[] Bytes, bool IsLegacy, Segment[] Segments,
 
     /// <summary>The matching values, in document order.</summary>
     public MatchList Select(Key key, JsonNode root) =>
-        Computed is not null ? new FilterEvaluator(new PathEvaluator(root)).Evaluate(key, Computed, root)
+        Computed is not null ? new FilterEvaluator(new PathEvaluator(root, key.CountOf(JsonRecords.Part))).Evaluate(key, Computed, root)
         : IsRoot ? new MatchList(root)
-        : new MatchList(key, (key, found) => new PathEvaluator(root).Select(key, root, Segments, found));
+        : new MatchList(key, (key, found) => new PathEvaluator(root, key.CountOf(JsonRecords.Part)).Select(key, root, Segments, found));
 }
 
 /// <summary>One step of a path.</summary>

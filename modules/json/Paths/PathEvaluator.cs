@@ -6,26 +6,47 @@ using Marekvs.Modules.Json.Values;
 namespace Marekvs.Modules.Json.Paths;
 
 /// <summary>Evaluates one path on one document, depth first, and bounds the work.</summary>
-internal sealed class PathEvaluator(JsonNode root)
+/// <remarks>Work is counted in visits of a value that is at hand. Slower steps count as several, so that the limit is reached in about the same
+/// time by any path. Each record of the document raises the limit by one pass over it, so only repeated work is penalised.</remarks>
+internal sealed class PathEvaluator(JsonNode root, long records)
 {
     /// <summary>Reading this many bytes of a value counts as one more visit.</summary>
     private const int BytesPerVisit = 256;
 
+    /// <summary>The same for decoding them.</summary>
+    private const int DecodedBytesPerVisit = 8;
+
+    private const int VisitsPerRecord = 8;
+
+    /// <summary>An operand with more values than this outlives garbage collections.</summary>
+    private const int ShortListMax = 1000;
+
+    private const int VisitsPerListed = 32;
+
     private FilterEvaluator? _filters;
-    private long _visits;
+    private long _visits = -records * (VisitsPerRecord + VisitsPerListed);
 
     public JsonNode Root => root;
 
-    public MatchList Select(Key key, JsonNode start, Segment[] segments) => new(key, (key, found) => Select(key, start, segments, found));
+    /// <summary>The values of an operand.</summary>
+    public MatchList Select(Key key, JsonNode start, Segment[] segments)
+    {
+        var values = new MatchList(key, (key, found) => Select(key, start, segments, found));
+        Charge(Math.Max(0L, values.Count - ShortListMax) * VisitsPerListed);
+        return values;
+    }
 
-    public void Visit(JsonNode node) => Charge(1 + (node.Value.Length / BytesPerVisit));
+    public void Visit(JsonNode node) => Charge(1 + (node.Value.Length / BytesPerVisit) + (node.TakeRecordRead() ? VisitsPerRecord : 0));
+
+    /// <summary>Charges for decoding the packed children of a container, or the characters of a string.</summary>
+    public void Decode(JsonNode node) => Charge(node.Value.Length / DecodedBytesPerVisit);
 
     public void Charge(long visits)
     {
         _visits += visits;
         if (_visits > Limits.JsonPathVisitsMax)
         {
-            throw new JsonCommandException($"ERR the JSON path visits more than {Limits.JsonPathVisitsMax} values");
+            throw new JsonCommandException($"ERR the JSON path visits more than {Limits.JsonPathVisitsMax} values, or does as much work");
         }
     }
 
@@ -76,7 +97,7 @@ internal sealed class PathEvaluator(JsonNode root)
                 ChildCursor elements = sliced.From(key, start);
                 for (long at = start; at < end && elements.Next(key) is { } element; at++)
                 {
-                    Charge(1);
+                    Charge(element.TakeRecordRead() ? VisitsPerRecord : 1);
                     Select(key, (at - start) % slice.Step == 0 ? element : null, rest, found);
                 }
 
@@ -86,6 +107,7 @@ internal sealed class PathEvaluator(JsonNode root)
                 {
                     while (children.Next(key) is { } child)
                     {
+                        Charge(child.TakeRecordRead() ? VisitsPerRecord : 0);
                         Select(key, filter is null || (_filters ??= new FilterEvaluator(this)).Holds(key, filter, child) ? child : null, rest, found);
                     }
                 }
@@ -94,10 +116,9 @@ internal sealed class PathEvaluator(JsonNode root)
         }
     }
 
-    /// <summary>Opening an array decodes its packed elements.</summary>
     private JsonArray Open(Key key, JsonNode node)
     {
-        Charge(node.Value.Length / 16);
+        Decode(node);
         return new JsonArray(key, node);
     }
 }

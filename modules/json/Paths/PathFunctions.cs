@@ -22,7 +22,7 @@ internal static class PathFunctions
                 return Computed(JsonNumber.Of((Int128)left.Count));
             case ("length", { } one, _):
                 path.Visit(one);
-                return LengthOf(key, one) is long length ? Computed(JsonNumber.Of((Int128)length)) : MatchList.None;
+                return LengthOf(path, key, one) is long length ? Computed(JsonNumber.Of((Int128)length)) : MatchList.None;
             case ("value", not null, _):
                 return left;
             case ("keys", _, _):
@@ -46,12 +46,16 @@ internal static class PathFunctions
         }
     }
 
-    public static long? LengthOf(Key key, JsonNode node) => node.Type switch
+    public static long? LengthOf(PathEvaluator path, Key key, JsonNode node)
     {
-        JsonType.String => Encoding.UTF8.GetString(node.Text).EnumerateRunes().Count(),
-        JsonType.Array or JsonType.Object => node.Count(key),
-        _ => null,
-    };
+        path.Decode(node);
+        return node.Type switch
+        {
+            JsonType.String => Encoding.UTF8.GetString(node.Text).EnumerateRunes().Count(),
+            JsonType.Array or JsonType.Object => node.Count(key),
+            _ => null,
+        };
+    }
 
     private static MatchList Computed(JsonNumber number) => new(number.IsStorable ? JsonNode.Literal(number.Pack()) : null);
 

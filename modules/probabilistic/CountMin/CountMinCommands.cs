@@ -27,6 +27,7 @@ internal static class CountMinCommands
 
         Key key = call.Open(call.Args[1]);
         CountMinSketch sketch = Existing(key);
+        SketchWork.Check(call, stride: 2, sketch.Grid);
         call.Writer.Array((call.Args.Count / 2) - 1);
         for (int i = 2; i < call.Args.Count; i += 2)
         {
@@ -43,6 +44,7 @@ internal static class CountMinCommands
     {
         Key key = call.Open(call.Args[1]);
         CountMinSketch sketch = Existing(key);
+        SketchWork.Check(call, stride: 1, sketch.Grid);
         call.Writer.Array(call.Args.Count - 2);
         for (int i = 2; i < call.Args.Count; i++)
         {

@@ -3,6 +3,9 @@ namespace Marekvs.Modules.Probabilistic.TopK;
 /// <summary>Wears down a bucket that holds another item: each unit of an increment takes 1 off its count with the probability decay^count.</summary>
 internal static class Decay
 {
+    /// <summary>About the most work that <see cref="Apply"/> takes, in the steps of <see cref="Common.SketchWork"/>.</summary>
+    public const int Steps = 64;
+
     /// <summary>Decrements are taken together as long as the probability changes by about this much.</summary>
     private const double BatchTolerance = 0.05;
 

@@ -52,6 +52,7 @@ internal static class TopKCommands
     public static Reply Query(in CommandCall call)
     {
         TopKSketch sketch = Existing(call, out Key key);
+        CheckWork(call, step: 1, sketch.Settings);
         call.Writer.Array(call.Args.Count - 2);
         Array.ForEach(sketch.AreListed(key, call.Args, first: 2), call.Writer.Boolean);
         return Reply.Written;
@@ -60,6 +61,7 @@ internal static class TopKCommands
     public static Reply Count(in CommandCall call)
     {
         TopKSketch sketch = Existing(call, out Key key);
+        CheckWork(call, step: 1, sketch.Settings);
         call.Writer.Array(call.Args.Count - 2);
         for (int i = 2; i < call.Args.Count; i++)
         {
@@ -117,10 +119,24 @@ internal static class TopKCommands
         return TopKSketch.Open(key) is { Exists: true } sketch ? sketch : throw new SketchException("TopK: key does not exist");
     }
 
+    /// <summary>Each item may search the whole heap, and its increment may decay a bucket in each row.</summary>
+    private static void CheckWork(in CommandCall call, int step, TopKSettings settings)
+    {
+        long steps = 0;
+        for (int i = 2; i < call.Args.Count; i += step)
+        {
+            long decays = step == 2 && RedisNumber.TryParseInt64(call.Args[i + 1], out long increment) ? Math.Clamp(increment, 0, Decay.Steps) : 0;
+            steps += (settings.K / TopKHeap.EntriesPerPage) + (decays * settings.Grid.Depth);
+        }
+
+        SketchWork.Check(call, step, settings.Grid, steps);
+    }
+
     /// <remarks>As in Redis, the items before a bad increment are added, and the others are not.</remarks>
     private static Reply AddItems(in CommandCall call, int step)
     {
         TopKSketch sketch = Existing(call, out Key key);
+        CheckWork(call, step, sketch.Settings);
         call.Writer.Array((call.Args.Count - 2) / step);
         bool isValid = true;
         for (int i = 2; i < call.Args.Count; i += step)

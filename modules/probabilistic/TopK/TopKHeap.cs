@@ -7,8 +7,9 @@ namespace Marekvs.Modules.Probabilistic.TopK;
 /// <summary>The min-heap of a part's k heaviest items. Ties fall as in Redis, so that the same item is expelled.</summary>
 internal readonly struct TopKHeap(PageBuffer pages, TopKPart part)
 {
+    public const int EntriesPerPage = TopKSketch.PageBytes / EntryBytes;
+
     private const int EntryBytes = 12;
-    private const int EntriesPerPage = TopKSketch.PageBytes / EntryBytes;
 
     /// <returns>Null if there is none, as after a concurrent delete of the key.</returns>
     public byte[]? ItemOf(Key key, Entry entry) => entry.Item != 0 && pages.Read(key, part.Items, entry.Item) is [.. var item, _] ? item.ToArray() : null;

@@ -32,6 +32,12 @@ internal sealed class WordCommands(IndexCatalog catalog, Coordinator coordinator
     /// <param name="adds">Which of the two.</param>
     public Reply ChangeDictionary(in CommandCall call, bool adds)
     {
+        // The commands of a Redis master have no connection, and must not be refused.
+        if (call.Args.Count - 2 > Limits.SearchDictionaryTermsMax && call.Session.Id != 0)
+        {
+            throw Errors.TooMany("terms in one command", Limits.SearchDictionaryTermsMax);
+        }
+
         string[] args = Arguments.Copy(call.Args, Limits.SearchDocumentBytesMax);
         call.Session.HoldReply(catalog.ChangeDictionary(args[0], args[1..], adds, out int count));
         return Reply.Integer(count);

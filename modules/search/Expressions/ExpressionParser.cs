@@ -18,19 +18,19 @@ internal sealed class ExpressionParser
     private static readonly string[][] Levels = [["||"], ["&&"], ["==", "!=", "<=", ">=", "<", ">"], ["+", "-"], ["*", "/", "%"]];
 
     private readonly string _text;
-    private readonly IReadOnlyDictionary<string, string>? _parameters;
+    private readonly Func<string, string>? _resolve;
     private readonly List<string> _properties = [];
     private int _at;
     private int _depth;
     private int _terms;
 
-    private ExpressionParser(string text, IReadOnlyDictionary<string, string>? parameters) => (_text, _parameters) = (text, parameters);
+    private ExpressionParser(string text, Func<string, string>? resolve) => (_text, _resolve) = (text, resolve);
 
     private char Current => _at < _text.Length ? _text[_at] : '\0';
 
-    public static Expression Parse(string text, IReadOnlyDictionary<string, string>? parameters = null)
+    public static Expression Parse(string text, Func<string, string>? resolve = null)
     {
-        var parser = new ExpressionParser(text, parameters);
+        var parser = new ExpressionParser(text, resolve);
         Func<Row, Value> evaluate = parser.ParseLevel(0);
         parser.SkipSpace();
         return parser._at == text.Length ? new Expression(evaluate, [.. parser._properties.Distinct()]) : throw parser.SyntaxError();
@@ -102,7 +102,7 @@ internal sealed class ExpressionParser
         if (Accept("$"))
         {
             string name = ReadName();
-            return Constant(_parameters?.GetValueOrDefault(name) ?? throw Errors.Of($"No such parameter `{Errors.Shown(name)}`"));
+            return Constant(_resolve?.Invoke("$" + name) ?? throw Errors.Of($"No such parameter `{Errors.Shown(name)}`"));
         }
 
         if (Current is '"' or '\'')

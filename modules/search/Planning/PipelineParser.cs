@@ -125,7 +125,7 @@ internal sealed class PipelineParser(IndexDefinition index, QueryOptions options
 
     private Expression Compile(string text)
     {
-        Expression expression = ExpressionParser.Parse(text, options.Syntax.Parameters);
+        Expression expression = ExpressionParser.Parse(text, options.Syntax.Resolve);
         _ = expression.Properties.Select(property => Use("@" + property)).ToList();
         return expression;
     }

@@ -11,6 +11,8 @@ namespace Marekvs.Modules.Search.Queries;
 /// <summary>What the options of a command say about its query.</summary>
 internal sealed class QuerySyntax(SearchSettings settings)
 {
+    private long _resolvedBytes;
+
     public int Dialect { get; set; } = settings.Dialect;
 
     public int PrefixLengthMin { get; } = settings.PrefixLengthMin;
@@ -29,8 +31,18 @@ internal sealed class QuerySyntax(SearchSettings settings)
     public IReadOnlyList<FieldDefinition>? Fields { get; set; }
 
     /// <summary>The value of <c>$name</c>; anything else stands for itself. A parameter is always a value, never syntax.</summary>
-    public string Resolve(string text) =>
-        !text.StartsWith('$') ? text : Parameters.GetValueOrDefault(text[1..]) ?? throw Errors.Of($"No such parameter `{Errors.Shown(text[1..])}`");
+    /// <remarks>Each use counts against the size of a request, because it costs as much as the value written in its place.</remarks>
+    public string Resolve(string text)
+    {
+        if (!text.StartsWith('$'))
+        {
+            return text;
+        }
+
+        string value = Parameters.GetValueOrDefault(text[1..]) ?? throw Errors.Of($"No such parameter `{Errors.Shown(text[1..])}`");
+        _resolvedBytes += value.Length;
+        return _resolvedBytes <= Limits.QueryRequestBytesMax ? value : throw Errors.TooMany("bytes in the uses of parameters", Limits.QueryRequestBytesMax);
+    }
 }
 
 /// <summary>The position of a parser in a query.</summary>

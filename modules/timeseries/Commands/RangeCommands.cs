@@ -35,8 +35,16 @@ internal static class RangeCommands
             : (int)keys;
         var query = RangeQuery.Parse(call.Args, 2 + count, reverse, count);
         var readers = new RangeReader[count];
+        var uses = new Dictionary<byte[], int>(BytesComparer.Instance);
         for (int i = 0; i < count; i++)
         {
+            // Each use reads the samples again.
+            byte[] name = call.Args[2 + i].ToArray();
+            if ((uses[name] = uses.GetValueOrDefault(name) + 1) > Limits.TimeSeriesAggregatorsMax)
+            {
+                throw Errors.Of($"a key may be named at most {Limits.TimeSeriesAggregatorsMax} times");
+            }
+
             readers[i] = new RangeReader(SeriesArguments.OpenExisting(call, 2 + i), query, query.Aggregators[i]);
         }
 
@@ -110,6 +118,11 @@ internal static class RangeCommands
         (int mark, int width, long rows) = (writer.Length, readers.Sum(static reader => reader.Values.Length), 0);
         for (; rows < query.Count && (query.Reverse ? next.Max() : next.Min()) is { } timestamp; rows++)
         {
+            if ((rows + 1) * width > Limits.TimeSeriesJoinedValuesMax)
+            {
+                throw Errors.Of($"the result has more than {Limits.TimeSeriesJoinedValuesMax} values; narrow the range, or use COUNT");
+            }
+
             writer.Array(2);
             writer.Integer(timestamp);
             writer.Array(width);

@@ -40,6 +40,13 @@ public sealed class SearchIndexTests : IAsyncDisposable
     }
 
     [TestMethod]
+    public void Dictionary_TooManyTermsAtOnce_AreRefused()
+    {
+        Assert.AreEqual("-ERR too many terms in one command: the limit is 100000\r\n", _client.RunArguments(["FT.DICTADD", "d", .. Enumerable.Repeat("a", 100_001)]));
+        Assert.AreEqual(":1\r\n", _client.RunArguments(["FT.DICTADD", "d", .. Enumerable.Repeat("a", 100_000)]));
+    }
+
+    [TestMethod]
     public async Task ExpiredKeysAndFields_NeverShow_ThoughNothingRemovesThem()
     {
         _node.Server.Keyspace.ActiveExpiry = false;

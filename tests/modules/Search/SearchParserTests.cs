@@ -52,6 +52,24 @@ public sealed class SearchParserTests
     }
 
     [TestMethod]
+    [DataRow("$p ", "")]
+    [DataRow("@g:{$p} ", "")]
+    [DataRow("", "$p+")]
+    public void Parameter_CountsAgainstTheSizeLimit_ForEachUse(string term, string operand)
+    {
+        AggregateRequest parse(int uses) => AggregateRequest.Parse(
+            Catalog,
+            [
+                "i", string.Concat(Enumerable.Repeat(term, uses)) + "word", "APPLY", string.Concat(Enumerable.Repeat(operand, uses)) + "1", "AS", "x",
+                "PARAMS", "2", "p", new string('x', Limits.QueryRequestBytesMax / 4), "DIALECT", "2",
+            ],
+            new Random(1));
+
+        parse(uses: 4);
+        Assert.Contains("too many bytes in the uses of parameters", Assert.ThrowsExactly<QueryException>(() => parse(uses: 5)).Message);
+    }
+
+    [TestMethod]
     public void RandomQueries_AreParsedOrRefused() => Fuzz(
         "( ) | - ~ * % \" ' \\ $ : ; { } [ ] => =>{ @ @t: @g:{ @n:[ @p:[ @v:[ @n >= == != ismissing( w' KNN VECTOR_RANGE @v $v $x $weight: $slop: 1 -2 inf km word the é _ _ _ _",
         "", (words, random) =>

@@ -14,6 +14,18 @@ public sealed class TimeSeriesCommandTests : IAsyncDisposable
     public ValueTask DisposeAsync() => _node.DisposeAsync();
 
     [TestMethod]
+    public void JoinedRange_ThatMultipliesItsWork_IsRefused()
+    {
+        string[] names = [.. Enumerable.Range(0, 1000).Select(static number => $"k{number}")];
+        _node.Given([.. names.Select(static name => $"TS.CREATE {name}")]);
+        _node.Given($"TS.MADD {string.Join(' ', Enumerable.Range(0, (Limits.TimeSeriesJoinedValuesMax / 1000) + 1).Select(static time => $"k0 {time} 1"))}");
+
+        Assert.Contains("more than 2000000 values", _node.Ask($"TS.NRANGE 1000 {string.Join(' ', names)} - +"));
+        Assert.StartsWith("[[0, [1, NaN,", _node.Ask($"TS.NRANGE 1000 {string.Join(' ', names)} - + COUNT 1"));
+        Assert.Contains("named at most 16 times", _node.Ask($"TS.NREVRANGE 17 {string.Join(' ', Enumerable.Repeat("k0", 17))} - +"));
+    }
+
+    [TestMethod]
     public void Replies_HaveTheShapesOfBothProtocols()
     {
         _node.Given("TS.CREATE a RETENTION 500 DUPLICATE_POLICY last IGNORE 5 0.5 LABELS room hall", "TS.CREATE b", "TS.CREATERULE a b AGGREGATION std.p 10 3", "TS.ADD a 7 1.5");
