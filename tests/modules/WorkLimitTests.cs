@@ -86,6 +86,7 @@ public sealed class WorkLimitTests : CommandTests
         Given($"JSON.SET k $ '[{string.Join(',', Enumerable.Range(0, Count).Select(static number => $"\"{number:d12}\""))}]'");
         Assert.StartsWith("-ERR the JSON path visits more than", Send("JSON.GET", "k", path));
         Assert.AreEqual("$16\r\n[\"000000000007\"]\r\n", Send("JSON.GET", "k", "$[?(@ == $[7])]"));
+        Expect($"$6\r\n[{Count}]\r\n", "JSON.GET k count($[*])");
     }
 
     [TestMethod]

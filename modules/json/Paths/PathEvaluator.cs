@@ -23,7 +23,11 @@ internal sealed class PathEvaluator(JsonNode root, long records)
 
     private const int VisitsPerListed = 32;
 
+    /// <summary>A long operand from the root is the same list for each element of a filter, so repeating it is quadratic work.</summary>
+    private const int VisitsPerRelisted = 160;
+
     private FilterEvaluator? _filters;
+    private bool _hasListedRoot;
     private long _visits = -records * (VisitsPerRecord + VisitsPerListed);
 
     public JsonNode Root => root;
@@ -32,7 +36,12 @@ internal sealed class PathEvaluator(JsonNode root, long records)
     public MatchList Select(Key key, JsonNode start, Segment[] segments)
     {
         var values = new MatchList(key, (key, found) => Select(key, start, segments, found));
-        Charge(Math.Max(0L, values.Count - ShortListMax) * VisitsPerListed);
+        if (values.Count > ShortListMax)
+        {
+            Charge((long)(values.Count - ShortListMax) * (start != root ? VisitsPerListed : _hasListedRoot ? VisitsPerRelisted : 0));
+            _hasListedRoot |= start == root;
+        }
+
         return values;
     }
 
