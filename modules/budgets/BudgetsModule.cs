@@ -37,13 +37,13 @@ public sealed class BudgetsModule(
         string path = Path.Combine(settings.Read<string>("node.data"), RunHistory.FileName);
         var runs = new RunHistory(
             BinaryPrimitives.ReadUInt64LittleEndian(RandomNumberGenerator.GetBytes(sizeof(ulong))), journal, () => cluster.ReadStatus().Id ?? "",
-            content => FileReplacement.Write(path, content, UnixFileMode.UserRead | UnixFileMode.UserWrite));
+            content => RunFile.Write(path, content));
         if (File.Exists(path))
         {
             await journal.WhenSyncedAsync();
-            if (!runs.Load(await File.ReadAllBytesAsync(path, stopping)))
+            if (!runs.Load(RunFile.Read(path)))
             {
-                logger.LogWarning("{Path} does not match the journal, so this node's shares of budgets are in doubt", path);
+                logger.LogWarning("{Path} is a copy or does not match the journal, so this node's shares of budgets are in doubt", path);
             }
         }
 

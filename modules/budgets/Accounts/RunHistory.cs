@@ -18,8 +18,8 @@ namespace Marekvs.Modules.Budgets.Accounts;
 internal sealed class RunHistory(ulong run, INodeJournal journal, Func<string> clusterId, Action<byte[]> store)
 {
     public const string FileName = "budget-runs";
+    public const byte Format = 1;
 
-    private const byte Format = 1;
     private const long Running = -1;
 
     private readonly Lock _lock = new();

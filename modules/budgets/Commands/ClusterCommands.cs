@@ -41,7 +41,7 @@ internal sealed class ClusterCommands(ushort self, Custody custody, LocalCommand
                     Supply supply = await transfers.BorrowAsync(at, request.Amount!.Value, patience, polls: shortages++ > 0);
                     if (supply != Supply.Enough)
                     {
-                        return Outcome.Error(Outcome.Exhausted(supply.Available, supply.Withheld));
+                        return Outcome.Error(supply.ErrorFor(request.Amount.Value));
                     }
 
                     break;
@@ -166,16 +166,19 @@ internal sealed class ClusterCommands(ushort self, Custody custody, LocalCommand
             return Outcome.Error(error);
         }
 
-        foreach (Ledger other in ledgers.Where(other => !other.IsVacant && peers.IsConnected(other.Node)).OrderByDescending(static other => other.Free))
+        foreach (Ledger other in ledgers.Where(other => !other.IsVacant && other.Node != self).OrderByDescending(static other => other.Free))
         {
             patience.Check();
-            if (await SendAsync(at, request, other.Node) is { } answer && (answer.Body is not null || answer.IsInDoubt))
+            Answer answer = peers.IsConnected(other.Node) ? await SendAsync(at, request, other.Node) : new Answer(null, BudgetErrors.Unreachable(other.Node));
+            if (answer.Body is not null || answer.IsInDoubt)
             {
                 return ReplyOf(answer, other.Node);
             }
+
+            error = BudgetErrors.IsTemporary(answer.Error) && other.Unspent > 0 ? answer.Error : error;
         }
 
-        return Outcome.Error(request.Verb == BudgetVerb.Reserve ? $"BUDGETEXHAUSTED {BudgetErrors.ReasonOf(error)}" : error);
+        return Outcome.Error(request.Verb == BudgetVerb.Reserve && !BudgetErrors.IsTemporary(error) ? $"BUDGETEXHAUSTED {BudgetErrors.ReasonOf(error)}" : error);
     }
 
     private async Task<Outcome> ForwardAsync(BudgetKey at, BudgetRequest request, ushort node) => ReplyOf(await SendAsync(at, request, node), node);

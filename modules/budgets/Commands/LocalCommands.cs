@@ -202,9 +202,13 @@ internal sealed class LocalCommands(Custody custody, IPeerChannel peers)
 
     private Outcome Short(Budget budget, Ledger own, long amount)
     {
-        long elsewhere = budget.ReadCurrentLedgers().Total(other => other.Node == own.Node ? 0 : other.Free);
-        return peers.Members.Count == 0
-            ? Outcome.Error(Outcome.Exhausted(own.Free, elsewhere))
-            : Outcome.Error(own.Free + elsewhere >= amount ? Fetching : Outcome.Exhausted(own.Free + elsewhere, withheld: 0), Need.Share);
+        List<Ledger> others = budget.ReadCurrentLedgers().FindAll(other => other.Node != own.Node);
+        long available = own.Free + others.Total(other => peers.IsConnected(other.Node) ? other.Free : 0);
+        Dot head = budget.Head;
+        var supply = new Supply(available, [
+            .. from other in others
+               where !peers.IsConnected(other.Node)
+               select (other, other.Head == head ? BudgetErrors.Unreachable(other.Node) : BudgetErrors.InDoubt(other.Node))]);
+        return Outcome.Error(available >= amount ? Fetching : supply.ErrorFor(amount), peers.Members.Count == 0 ? Need.Nothing : Need.Share);
     }
 }

@@ -53,10 +53,4 @@ internal readonly record struct Outcome(Need Need, byte[] Reply)
         writer.Integer(receipt.Token.Deadline);
         return new Outcome(Need.Nothing, writer.Written.ToArray());
     }
-
-    /// <summary>The refusal of a reservation.</summary>
-    /// <param name="available">What could be had.</param>
-    /// <param name="withheld">What else is recorded as free.</param>
-    public static string Exhausted(long available, long withheld) =>
-        $"BUDGETEXHAUSTED {available} available" + (withheld > 0 ? $"; another {withheld} is on unreachable nodes or in doubt" : "");
 }

@@ -7,14 +7,6 @@ using Marekvs.Modules.Budgets.Records;
 
 namespace Marekvs.Modules.Budgets.Peers;
 
-/// <summary>What the nodes that answered have free, if that is too little.</summary>
-/// <param name="Available">That amount; <see cref="long.MaxValue"/> if it is worth trying again.</param>
-/// <param name="Withheld">What else is recorded as free.</param>
-internal sealed record Supply(long Available, long Withheld)
-{
-    public static Supply Enough { get; } = new(long.MaxValue, 0);
-}
-
 /// <summary>
 /// Moves shares to this node's account, and gives them to others.
 /// <code>
@@ -49,7 +41,7 @@ internal sealed class Transfers(ushort self, Custody custody, KeySteps steps, IP
             List<Ledger> givers = view.Others.FindAll(other => peers.IsConnected(other.Node));
             if (polls || view.Own.Free + givers.Total(static giver => giver.Free) < amount)
             {
-                givers = await AskAsync(at, view, givers.ConvertAll(static giver => (giver.Node, 0L, 0L)));
+                (givers, Dictionary<ushort, string> errors) = await AskAsync(at, view, givers.ConvertAll(static giver => (giver.Node, 0L, 0L)));
                 if (await ReadAsync(at) is not { } later || later.Generation != view.Generation)
                 {
                     return Supply.Enough;
@@ -58,7 +50,10 @@ internal sealed class Transfers(ushort self, Custody custody, KeySteps steps, IP
                 view = later;
                 if (Available([view.Own, .. givers]) is var available && available < amount)
                 {
-                    return new Supply(available, view.Others.Total(other => givers.Exists(giver => giver.Node == other.Node) ? 0 : other.Free));
+                    return new Supply(available, [
+                        .. from other in view.Others
+                           where !givers.Exists(giver => giver.Node == other.Node)
+                           select (other, errors.GetValueOrDefault(other.Node, BudgetErrors.Unreachable(other.Node)))]);
                 }
             }
 
@@ -160,23 +155,25 @@ internal sealed class Transfers(ushort self, Custody custody, KeySteps steps, IP
             : null;
     });
 
-    /// <returns>The ledgers of the nodes that answered.</returns>
-    private async Task<List<Ledger>> AskAsync(BudgetKey at, View view, List<(ushort Node, long Needed, long Wanted)> plan, bool completes = true)
+    /// <returns>The ledgers of the nodes that answered, and the errors of the others.</returns>
+    private async Task<(List<Ledger> Givers, Dictionary<ushort, string> Errors)> AskAsync(
+        BudgetKey at, View view, List<(ushort Node, long Needed, long Wanted)> plan, bool completes = true)
     {
         List<Ledger> givers = [];
-        foreach (Task<Ledger> asked in plan.ConvertAll(one => AskAsync(at, view, one.Node, one.Needed, one.Wanted, completes)))
+        Dictionary<ushort, string> errors = [];
+        foreach ((ushort node, Task<Ledger> asked) in plan.ConvertAll(one => (one.Node, AskAsync(at, view, one.Node, one.Needed, one.Wanted, completes))))
         {
             try
             {
                 givers.Add(await asked);
             }
-            catch (BudgetException)
+            catch (BudgetException e)
             {
-                // Its share stays out of reach.
+                errors[node] = e.Message;
             }
         }
 
-        return givers;
+        return (givers, errors);
     }
 
     private async Task<Ledger> AskAsync(BudgetKey at, View view, ushort node, long needed, long wanted, bool completes)

@@ -17,6 +17,8 @@ internal static class BudgetErrors
 
     public static string InDoubt(ushort node) => $"ERR the share of node {node} is in doubt; see BG.RECLAIM with FORCE";
 
+    public static bool IsTemporary(string error) => error.StartsWith("TRYAGAIN ", StringComparison.Ordinal);
+
     /// <summary>An error's text without its code.</summary>
     public static string ReasonOf(string error) => error[(error.IndexOf(' ', StringComparison.Ordinal) + 1)..];
 }

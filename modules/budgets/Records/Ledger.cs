@@ -69,6 +69,9 @@ internal sealed class Ledger(ushort node)
 
     public long Free => Share - Spent - Reserved;
 
+    /// <summary>What is free once the open tokens have expired.</summary>
+    public long Unspent => Share - Spent;
+
     /// <summary>Whether it was reclaimed, and has nothing left.</summary>
     public bool IsVacant => Holder == default;
 

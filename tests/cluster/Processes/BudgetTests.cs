@@ -32,7 +32,7 @@ public sealed class BudgetTests
         string open = Reserve(c, 10);
         c.Kill();
         using TemporaryDirectory snapshot = Snapshot(cluster.DirectoryOf(c));
-        Assert.StartsWith("BUDGETEXHAUSTED", Call(a, "BG.RESERVE", "stock", "1").Text);
+        Assert.StartsWith("TRYAGAIN node 3", Call(a, "BG.RESERVE", "stock", "1").Text);
         await c.RestartAsync();
         await cluster.WaitForMembersAsync(3);
         Assert.AreEqual(0, Call(b, "BG.COMMIT", "stock", open).Integer);

@@ -27,14 +27,42 @@ public sealed class BudgetScenarioTests : IDisposable
         int requests = _budgets[C].Requests;
         string token = Reserve(C, 30);
         Assert.AreEqual(requests, _budgets[C].Requests);
-        Expect("-BUDGETEXHAUSTED 0 available; another 60", C, "BG.RESERVE k 1");
+        Expect("-TRYAGAIN node 1", C, "BG.RESERVE k 60");
+        Expect("-BUDGETEXHAUSTED 0 available; another 60", C, "BG.RESERVE k 61");
         Reserve(A, 60);
-        Expect("-BUDGETEXHAUSTED 0 available; another 30", B, "BG.RESERVE k 1");
+        Expect("-TRYAGAIN node 3", B, "BG.RESERVE k 1");
         Expect("-TRYAGAIN node 3", B, $"BG.RELEASE k {token}");
         Expect("-TRYAGAIN node 3", B, "BG.CREATE other 5");
         _budgets.Heal();
         Expect(":30", B, $"BG.RELEASE k {token}");
         Reserve(A, 30);
+    }
+
+    [TestMethod]
+    [DataRow(true, "-BUDGETEXHAUSTED 0 available")]
+    [DataRow(false, "-TRYAGAIN node 3")]
+    public void AbsentNode_IsNeeded_UnlessItsShareIsSpent(bool commits, string refusal)
+    {
+        string token = Reserve(C, 90);
+        if (commits)
+        {
+            Expect(":0", C, $"BG.COMMIT k {token}");
+        }
+
+        _budgets.Run(100);
+        Isolate(C);
+        Expect(refusal, A, "BG.RESERVE k 1");
+    }
+
+    [TestMethod]
+    public void Reserve_WhenAllOtherNodesHaveLeft_AsksToTryAgain()
+    {
+        (SimulatedNode second, SimulatedNode third) = (B, C);
+        Cluster.Leave(third);
+        Cluster.Leave(second);
+        _budgets.Run(1500);
+        Expect("-TRYAGAIN node", A, "BG.RESERVE k 90");
+        Expect("-BUDGETEXHAUSTED 30 available; another 60", A, "BG.RESERVE k 91");
     }
 
     [TestMethod]
@@ -99,7 +127,7 @@ public sealed class BudgetScenarioTests : IDisposable
         string token = Reserve(C, 20);
         C.Crash(losesTail: true);
         Cluster.Start(C);
-        Expect("-BUDGETEXHAUSTED", C, "BG.RESERVE k 1");
+        Expect("-TRYAGAIN", C, "BG.RESERVE k 1");
         _budgets.Heal();
         Expect("-BUDGETEXHAUSTED 70 available", A, "BG.RESERVE k 71");
         Expect(":15", B, $"BG.COMMIT k {token} 5");
@@ -200,7 +228,7 @@ public sealed class BudgetScenarioTests : IDisposable
         C.IsHung = true;
         long began = Cluster.Now;
         Task<ReplyText> commit = _budgets[B].Send($"BG.COMMIT k {token}");
-        Expect("-BUDGETEXHAUSTED", A, "BG.RESERVE k 89");
+        Expect("-TRYAGAIN node 3", A, "BG.RESERVE k 89");
         Assert.IsLessThan(began + 5000, Cluster.Now);
         Assert.StartsWith("-INDOUBT", _budgets.Await(commit).Text);
         C.IsHung = false;
