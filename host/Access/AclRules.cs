@@ -82,6 +82,19 @@ internal sealed class AclRules
         }
     }
 
+    /// <summary>Permissions that allow only what all of several users may do, whatever their order. An additional selector is kept if each
+    /// user has one that covers it. The result is off and has no password.</summary>
+    public static AclRules Intersect(AclRules[] all)
+    {
+        var common = new AclRules(all[0]._table, allChannels: false) { _sanitizes = all.Any(one => one._sanitizes) };
+        common._selectors[0] = AclSelector.Intersect([.. all.Select(one => one._selectors[0])]);
+        common._selectors.AddRange(all.SelectMany(one => one._selectors.Skip(1))
+            .Where(selector => all.All(one => one._selectors.Exists(own => own.Covers(selector))))
+            .DistinctBy(selector => selector.ToText(isKept: true))
+            .OrderBy(selector => selector.ToText(isKept: true), StringComparer.Ordinal));
+        return common;
+    }
+
     /// <summary>A copy to change.</summary>
     /// <param name="allChannels">What new selectors of it are allowed.</param>
     public AclRules Clone(bool allChannels) => new(this, allChannels);

@@ -68,6 +68,31 @@ internal sealed class AclSelector
         : _databases.Count == 0 ? "resetdbs"
         : DatabasesRule + string.Join(',', _databases);
 
+    /// <summary>A selector that allows only what all of several allow. A pattern is kept if each of them covers it.</summary>
+    public static AclSelector Intersect(AclSelector[] all)
+    {
+        IEnumerable<KeyPattern> keys =
+            from pattern in all.SelectMany(one => one._keys).Select(key => key.Pattern).Order(StringComparer.Ordinal)
+            from rights in new[] { KeyRights.All, KeyRights.Read, KeyRights.Write }
+            let key = new KeyPattern(pattern, rights)
+            where all.All(one => one.Covers(key))
+            select key;
+        IEnumerable<string> channels = all.SelectMany(one => one._channels).Distinct().Where(channel => all.All(one => one.Covers(channel)));
+        SortedSet<int>[] databases = [.. all.Select(one => one._databases).OfType<SortedSet<int>>()];
+        return new AclSelector(
+            CommandGrants.Intersect([.. all.Select(one => one._commands)]), [.. keys.DistinctBy(key => key.Pattern)],
+            [.. channels.Order(StringComparer.Ordinal)], all.All(one => one._allKeys), all.All(one => one._allChannels))
+        {
+            _databases = databases.Length == 0 ? null : [.. databases[0].Where(number => databases.All(set => set.Contains(number)))],
+        };
+    }
+
+    /// <summary>Whether this certainly allows all that another selector does.</summary>
+    public bool Covers(AclSelector other) => _commands.Covers(other._commands) &&
+        (other._allKeys ? _allKeys : other._keys.TrueForAll(Covers)) &&
+        (other._allChannels ? _allChannels : other._channels.TrueForAll(Covers)) &&
+        (_databases is null || other._databases?.IsSubsetOf(_databases) == true);
+
     /// <summary>A copy to change.</summary>
     public AclSelector Clone() => new(_commands.Clone(), [.. _keys], [.. _channels], _allKeys, _allChannels)
     {
@@ -163,6 +188,11 @@ internal sealed class AclSelector
         text.Append(Databases).Append(Databases.Length > 0 ? " " : "");
         return text.Append(Commands).ToString();
     }
+
+    private bool Covers(KeyPattern key) => _allKeys || _keys.Exists(own => own.Covers(key));
+
+    /// <summary>Literally, as for PSUBSCRIBE.</summary>
+    private bool Covers(string channel) => _allChannels || _channels.Contains(channel);
 
     private AclDenial CheckChannels(CommandSpec spec, CommandArgs args)
     {

@@ -39,6 +39,48 @@ internal sealed class CommandGrants
     /// <summary>Whether all commands are granted and none was taken away again.</summary>
     public bool IsEverything { get; private set; }
 
+    /// <summary>Grants the commands that all of several grants allow. Their rules are kept where possible, so that the result also
+    /// holds for commands that this node lacks.</summary>
+    public static CommandGrants Intersect(CommandGrants[] all)
+    {
+        var common = new CommandGrants(all[0]._table);
+        common.SetAll(all.All(one => one._hasAllAtFirst));
+
+        // Sorted, every + precedes every -, so what any of them denies stays denied.
+        foreach (string rule in all.SelectMany(one => one._rules).Distinct().Order(StringComparer.Ordinal))
+        {
+            if (rule[0] == '-' || (!common._hasAllAtFirst && all.All(one => one._hasAllAtFirst || one._rules.Contains(rule))))
+            {
+                common.Apply(rule);
+            }
+        }
+
+        // A container precedes its subcommands.
+        foreach (CommandEntry entry in common._table.All)
+        {
+            bool isAllowed = all.All(one => one._allowed[entry.Index]);
+            if (isAllowed != common._allowed[entry.Index])
+            {
+                common.Apply((isAllowed ? "+" : "-") + entry.DisplayName);
+            }
+
+            foreach (string argument in all.SelectMany(one => one._firstArguments.GetValueOrDefault(entry, [])).Order(StringComparer.Ordinal))
+            {
+                if (!common.Allows(entry, argument) && all.All(one => one.Allows(entry, argument)))
+                {
+                    common.Apply($"+{entry.DisplayName}|{argument}");
+                }
+            }
+        }
+
+        return common;
+    }
+
+    /// <summary>Whether this allows every command that other grants do.</summary>
+    public bool Covers(CommandGrants other) => (_hasAllAtFirst || !other._hasAllAtFirst) &&
+        _table.All.All(entry => _allowed[entry.Index] || !other._allowed[entry.Index]) &&
+        other._firstArguments.All(pair => pair.Value.TrueForAll(argument => Allows(pair.Key, argument)));
+
     /// <summary>A copy to change.</summary>
     public CommandGrants Clone() => new(this);
 
@@ -113,6 +155,9 @@ internal sealed class CommandGrants
     }
 
     public override string ToString() => string.Join(' ', _rules.Prepend(_hasAllAtFirst ? "+@all" : "-@all"));
+
+    private bool Allows(CommandEntry entry, string firstArgument) =>
+        _allowed[entry.Index] || _firstArguments.GetValueOrDefault(entry, []).Contains(firstArgument);
 
     private AclMistake ApplyCategory(string category, bool isAllowed)
     {

@@ -63,6 +63,10 @@ internal sealed record KeyPattern(string Pattern, KeyRights Rights)
     public bool Allows(ReadOnlySpan<byte> key, KeyRights needed) =>
         (Rights & needed) == needed && GlobPattern.Matches(_pattern, key);
 
+    /// <summary>Whether this certainly allows all that another pattern does: it is the same glob, or a literal prefix of it and a star.</summary>
+    public bool Covers(KeyPattern other) => (Rights & other.Rights) == other.Rights && (Pattern == other.Pattern ||
+        (Pattern is [.. var prefix, '*'] && !prefix.AsSpan().ContainsAny(@"*?[\") && other.Pattern.StartsWith(prefix, StringComparison.Ordinal)));
+
     public override string ToString() => Rights switch
     {
         KeyRights.Read => "%R~" + Pattern,

@@ -59,8 +59,8 @@ internal sealed class ClusterUsers
     {
         lock (_editing)
         {
-            (UserVersion before, byte[][] seen) = Read(name);
-            AclRules rules = Parse(before, out bool isComplete) ?? Users.NewRules();
+            (UserVersion before, byte[][] seen, bool isComplete) = Read(name);
+            AclRules rules = Parse(before, out _) ?? Users.NewRules();
             if (!isComplete && !words.Contains("reset", StringComparer.OrdinalIgnoreCase))
             {
                 return "The user's rules name commands that this node lacks: change it on another node, or begin with 'reset'";
@@ -86,7 +86,7 @@ internal sealed class ClusterUsers
     {
         lock (_editing)
         {
-            Dictionary<string, (UserVersion Version, byte[][] Keys)> users = names.Distinct().ToDictionary(name => name, Read);
+            Dictionary<string, (UserVersion Version, byte[][] Keys, bool)> users = names.Distinct().ToDictionary(name => name, Read);
             int existing = users.Count(user => !user.Value.Version.IsDeleted || Users.Find(user.Key) is not null);
             Write(users.Values.SelectMany(user => user.Keys), users.Select(user => (user.Key, user.Value.Version.Next(rules: null))), caller);
             return existing;
@@ -114,11 +114,18 @@ internal sealed class ClusterUsers
     private ILookup<string, KeyValuePair<byte[], byte[]>> EntriesByUser() =>
         _map.Entries.Where(entry => entry.Key.Length >= IdBytes).ToLookup(entry => Encoding.UTF8.GetString(entry.Key.AsSpan(..^IdBytes)));
 
-    private (UserVersion Version, byte[][] Keys) Read(string name)
+    private (UserVersion Version, byte[][] Keys, bool IsComplete) Read(string name)
     {
         KeyValuePair<byte[], byte[]>[] entries = [.. EntriesByUser()[name]];
-        UserVersion version = entries.Length == 0 ? UserVersion.Of(Users.Find(name)?.Rules) : UserVersion.Merge(VersionsIn(entries));
-        return (version, [.. entries.Select(entry => entry.Key)]);
+        (UserVersion version, bool isComplete) = Merge(entries.Length == 0 ? [UserVersion.Of(Users.Find(name)?.Rules)] : VersionsIn(entries));
+        return (version, [.. entries.Select(entry => entry.Key)], isComplete);
+    }
+
+    /// <returns>The merged version, and whether this node has all commands that the versions name.</returns>
+    private (UserVersion Version, bool IsComplete) Merge(UserVersion[] versions)
+    {
+        UserVersion merged = UserVersion.Merge(versions, version => Parse(version, out _)!);
+        return (merged, merged.IsDeleted || versions.All(version => Parse(version, out bool isComplete) is null || isComplete));
     }
 
     private void Write(IEnumerable<byte[]> replaced, IEnumerable<(string Name, UserVersion Version)> versions, Session caller)
@@ -162,8 +169,8 @@ internal sealed class ClusterUsers
 
     private AppliedUser Apply(string name, byte[][] keys, UserVersion[] versions, Session? caller)
     {
-        UserVersion version = UserVersion.Merge(versions);
-        AclRules? rules = Parse(version, out bool isComplete);
+        (UserVersion version, bool isComplete) = Merge(versions);
+        AclRules? rules = Parse(version, out _);
         bool wasRevoked = !version.IsEnabled || version.Revocations > (_applied.GetValueOrDefault(name)?.Version.Revocations ?? 0);
 
         // A node that does not serve yet may have accepted a password that the cluster removed while it was away.
@@ -173,7 +180,7 @@ internal sealed class ClusterUsers
         _logger.LogInformation("Cluster-wide user {User} is {State}", name, version.IsDeleted ? "deleted" : version.IsEnabled ? "on" : "off");
         if (!version.IsDeleted && versions.Any(one => one.Permissions != version.Permissions))
         {
-            _logger.LogWarning("User {User} was changed concurrently on several nodes: check its permissions with CLUSTER ACL LIST", name);
+            _logger.LogWarning("User {User} was changed concurrently, and keeps only the permissions that all versions grant: see CLUSTER ACL LIST", name);
         }
 
         if (!isComplete)

@@ -8,36 +8,28 @@ namespace Marekvs.Host.ClusterWide;
 /// <summary>
 /// One version of a cluster-wide user. Concurrent versions are merged without clocks, so that no revocation is lost.
 /// <code>
-/// version = 1 | revocations u64 | permission edits u64 | enabled u8 | permissions text | count varint x { credential text | toggles u64 }
+/// version = 1 | revocations u64 | unused u64 | enabled u8 | permissions text | count varint x { credential text | toggles u64 }
 /// text    = length varint | bytes
 /// </code>
 /// </summary>
 /// <param name="Revocations">How often the user has been deleted or disabled.</param>
-/// <param name="PermissionEdits">How often its permissions have changed.</param>
 /// <param name="IsEnabled">Whether it is <c>on</c>.</param>
 /// <param name="Permissions">Its other rules, except passwords; empty if it is deleted.</param>
-/// <param name="Credentials">Each password hash or <c>nopass</c>, with how often it has been added or removed: a causal-length set,
-/// whose members are those with an odd count.</param>
-internal sealed record UserVersion(
-    long Revocations, long PermissionEdits, bool IsEnabled, string Permissions, IReadOnlyList<(string Rule, long Toggles)> Credentials)
+/// <param name="Credentials">Each password hash or <c>nopass</c>, with how often it has been added or removed: those with an odd
+/// count are valid.</param>
+internal sealed record UserVersion(long Revocations, bool IsEnabled, string Permissions, IReadOnlyList<(string Rule, long Toggles)> Credentials)
 {
     private const byte Format = 1;
     private const string NoPassword = "nopass";
 
     /// <summary>A user that does not exist.</summary>
-    public static UserVersion None { get; } = new(0, 0, IsEnabled: false, "", []);
+    public static UserVersion None { get; } = new(0, IsEnabled: false, "", []);
 
     public bool IsDeleted => Permissions.Length == 0;
 
-    /// <summary>The credentials that are valid. A password excludes a concurrent <c>nopass</c>.</summary>
-    public IReadOnlyList<string> ValidCredentials
-    {
-        get
-        {
-            string[] valid = [.. Credentials.Where(one => long.IsOddInteger(one.Toggles)).Select(one => one.Rule).Order(StringComparer.Ordinal)];
-            return valid.Length > 1 ? [.. valid.Where(rule => rule != NoPassword)] : valid;
-        }
-    }
+    /// <summary>The valid password hashes, or <c>nopass</c> alone.</summary>
+    public IReadOnlyList<string> ValidCredentials =>
+        [.. Credentials.Where(one => long.IsOddInteger(one.Toggles)).Select(one => one.Rule).Order(StringComparer.Ordinal)];
 
     /// <summary>All rules, in a form that does not depend on the order in which passwords were added.</summary>
     public string Rules => string.Join(' ', [IsEnabled ? "on" : "off", .. ValidCredentials, Permissions]);
@@ -47,25 +39,25 @@ internal sealed record UserVersion(
     public static UserVersion Of(AclRules? rules) => rules is null ? None : None.Next(rules);
 
     /// <summary>
-    /// Merges concurrent versions. Deleting or disabling the user wins, and discards what was granted concurrently. Passwords merge
-    /// one by one. The permissions are those that were edited most often.
+    /// Merges concurrent versions so that every revocation wins. The user exists, is on, needs no password and has a permission only if
+    /// all versions say so. A password is valid unless a version has removed it, or the user was deleted or disabled concurrently.
     /// </summary>
-    /// <param name="versions">At least one, in the same order on every node.</param>
-    public static UserVersion Merge(IReadOnlyList<UserVersion> versions)
+    /// <param name="versions">At least one. Order and repetition do not affect <see cref="Rules"/>.</param>
+    /// <param name="parse">Reads the rules of a version that is not deleted.</param>
+    public static UserVersion Merge(UserVersion[] versions, Func<UserVersion, AclRules> parse)
     {
-        UserVersion winner = versions.MaxBy(version => (version.Revocations, version.PermissionEdits))!;
-        IEnumerable<(string, long)> credentials =
-            from version in versions
-            from credential in version.Credentials
-            where version.Revocations == winner.Revocations || long.IsEvenInteger(credential.Toggles)
-            group credential.Toggles by credential.Rule into toggles
-            select (toggles.Key, toggles.Max());
-        return winner with
-        {
-            IsEnabled = versions.All(version => version.IsEnabled),
-            Permissions = versions.Any(version => version.IsDeleted) ? "" : winner.Permissions,
-            Credentials = [.. credentials],
-        };
+        // A version with nopass accepts every password, so it revokes none.
+        UserVersion[] deciding = Array.FindAll(versions, version => version.ValidCredentials is not [NoPassword]) is [_, ..] some ? some : versions;
+        long revocations = deciding.Max(version => version.Revocations);
+        HashSet<string> valid = [.. deciding.Where(version => version.Revocations == revocations).SelectMany(version => version.ValidCredentials)];
+        valid.ExceptWith(deciding.SelectMany(version => version.Credentials).Where(one => long.IsEvenInteger(one.Toggles)).Select(one => one.Rule));
+        string permissions =
+            versions.Any(version => version.IsDeleted) ? ""
+            : versions.All(version => version.Permissions == versions[0].Permissions) ? versions[0].Permissions
+            : Of(AclRules.Intersect([.. versions.Select(parse)])).Permissions;
+        return new UserVersion(
+            versions.Max(version => version.Revocations), versions.All(version => version.IsEnabled), permissions,
+            [.. versions.SelectMany(version => version.Credentials).GroupBy(one => one.Rule, (rule, same) => Toggle(same.Max(), valid))]);
     }
 
     /// <summary>Decodes a version. One that this program cannot read counts as a disabled user.</summary>
@@ -81,7 +73,8 @@ internal sealed record UserVersion(
             }
 
             List<(string, long)> credentials = [];
-            var version = new UserVersion(reader.ReadInt64(), reader.ReadInt64(), reader.ReadByte() != 0, ReadText(ref reader), credentials);
+            (long revocations, _) = (reader.ReadInt64(), reader.ReadInt64());
+            var version = new UserVersion(revocations, reader.ReadByte() != 0, ReadText(ref reader), credentials);
             for (int left = reader.ReadLength(); left > 0; left--)
             {
                 credentials.Add((ReadText(ref reader), reader.ReadInt64()));
@@ -104,12 +97,12 @@ internal sealed record UserVersion(
         HashSet<string> valid = [.. words[true]];
         List<(string Rule, long Toggles)> credentials =
         [
-            .. Credentials.Select(one => (one.Rule, long.IsOddInteger(one.Toggles) == valid.Contains(one.Rule) ? one.Toggles : one.Toggles + 1)),
+            .. Credentials.Select(one => Toggle(one, valid)),
             .. words[true].Except(Credentials.Select(one => one.Rule)).Select(rule => (rule, 1L)),
         ];
         bool revokes = rules is null || (IsEnabled && !rules.IsEnabled);
         return new UserVersion(
-            Revocations + (revokes ? 1 : 0), PermissionEdits + (permissions == Permissions ? 0 : 1), rules is { IsEnabled: true }, permissions,
+            Revocations + (revokes ? 1 : 0), rules is { IsEnabled: true }, permissions,
             [.. credentials.Except(credentials.Where(one => !valid.Contains(one.Rule)).SkipLast(Limits.RemovedPasswordsMax))]);
     }
 
@@ -118,7 +111,7 @@ internal sealed record UserVersion(
         var writer = new RecordWriter();
         writer.WriteByte(Format);
         writer.WriteInt64(Revocations);
-        writer.WriteInt64(PermissionEdits);
+        writer.WriteInt64(0);
         writer.WriteByte(IsEnabled ? (byte)1 : (byte)0);
         WriteText(writer, Permissions);
         writer.WriteLength(Credentials.Count);
@@ -130,6 +123,9 @@ internal sealed record UserVersion(
 
         return writer.ToArray();
     }
+
+    private static (string Rule, long Toggles) Toggle((string Rule, long Toggles) credential, HashSet<string> valid) =>
+        long.IsOddInteger(credential.Toggles) == valid.Contains(credential.Rule) ? credential : (credential.Rule, credential.Toggles + 1);
 
     private static string ReadText(ref RecordReader reader) => Encoding.Latin1.GetString(reader.ReadBytes(reader.ReadLength()));
 

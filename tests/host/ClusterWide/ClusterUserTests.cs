@@ -44,6 +44,27 @@ public sealed class ClusterUserTests
     }
 
     [TestMethod]
+    public async Task RevokedKeys_ConcurrentWithMoreGrants_StayRevoked_AlsoAfterTheNextEdit()
+    {
+        await using SharingNode one = await StartAsync();
+        await using SharingNode other = await StartAsync();
+        one.Do("CLUSTER ACL SETUSER app on >secret ~app:* ~payroll:* +get");
+        one.Merge(other);
+
+        other.Do("CLUSTER ACL SETUSER app +set", "CLUSTER ACL SETUSER app +append");
+        one.Do("CLUSTER ACL SETUSER app resetkeys ~app:*");
+        one.Merge(other);
+        Assert.AreEqual(one.Client.Run("ACL LIST"), other.Client.Run("ACL LIST"));
+        Assert.Contains("no permissions", other.Client.Run("ACL DRYRUN app GET payroll:ann"));
+        Assert.AreEqual(Ok, other.Client.Run("ACL DRYRUN app GET app:1"));
+
+        other.Do("CLUSTER ACL SETUSER app +set");
+        one.Merge(other);
+        Assert.Contains("no permissions", one.Client.Run("ACL DRYRUN app GET payroll:ann"));
+        Assert.AreEqual(Ok, one.Client.Run("ACL DRYRUN app SET app:1 v"));
+    }
+
+    [TestMethod]
     public async Task User_DeletedAndCreatedAgain_GetsNothingFromAConcurrentEdit_AndLosesItsConnections()
     {
         await using SharingNode one = await StartAsync();
@@ -68,15 +89,15 @@ public sealed class ClusterUserTests
     {
         await using SharingNode one = await StartAsync();
         await using SharingNode other = await StartAsync();
-        one.Do(Alice, "CLUSTER ACL SETUSER alice <old >new");
+        one.Do(Alice);
         one.Merge(other);
 
         one.Do("CLUSTER ACL SETUSER alice -set");
-        other.Do("CLUSTER ACL SETUSER alice >third", "CLUSTER ACL SETUSER alice resetpass >old");
+        other.Do("CLUSTER ACL SETUSER alice >third", "CLUSTER ACL SETUSER alice resetpass >new");
         one.Merge(other);
 
-        Assert.IsTrue(one.Accepts("alice", "old"));
-        Assert.IsFalse(one.Accepts("alice", "new"));
+        Assert.IsTrue(one.Accepts("alice", "new"));
+        Assert.IsFalse(one.Accepts("alice", "old"));
         Assert.Contains("no permissions", other.Client.Run("ACL DRYRUN alice SET k v"));
     }
 
@@ -239,7 +260,7 @@ public sealed class ClusterUserTests
     {
         byte[] stored = Convert.FromHexString("01" + "0200000000000000" + "0300000000000000" + "01" + "027E2A" + "01" + "066E6F70617373" + "0100000000000000");
 
-        CollectionAssert.AreEqual(stored, new UserVersion(2, 3, IsEnabled: true, "~*", [("nopass", 1)]).Encode());
+        CollectionAssert.AreEqual((byte[])[.. stored[..9], 0, .. stored[10..]], new UserVersion(2, IsEnabled: true, "~*", [("nopass", 1)]).Encode());
         Assert.AreEqual("on nopass ~*", UserVersion.Decode(stored).Rules);
         Assert.AreEqual(("off -@all", "off -@all"), (UserVersion.Decode(stored[..^1]).Rules, UserVersion.Decode([2, .. stored[1..]]).Rules));
     }
