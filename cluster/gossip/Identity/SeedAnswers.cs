@@ -10,10 +10,6 @@ internal sealed class SeedAnswers(IReadOnlyList<PeerAddress> seeds, Func<PeerAdd
     private readonly HashSet<PeerAddress> _own = [];
     private readonly HashSet<PeerAddress> _answered = [];
 
-    /// <summary>Whether the first seed is this node and no other, or there are no seeds.</summary>
-    public bool IsFirstSeed => seeds is not [var first, ..] || _own.Contains(first) ||
-        (resolve(first) is { Count: > 0 } addresses && addresses.All(_own.Contains));
-
     public IEnumerable<PeerAddress> Unresolved => seeds.Where(seed => !_own.Contains(seed) && resolve(seed).Count == 0);
 
     public IEnumerable<PeerAddress> Silent => Addresses.Except(_own).Except(_answered);

@@ -47,7 +47,7 @@ internal sealed class Admission
         return Own.Stage == AffiliationStage.Member ? null : _election.Own;
     }
 
-    /// <summary>Seeds to contact in every round. A first seed that has lost its disk founds a new cluster unless it hears of this
+    /// <summary>Seeds to contact in every round. A sole seed that has lost its disk founds a new cluster unless it hears of this
     /// one within a few rounds.</summary>
     public IEnumerable<PeerAddress> UrgentContacts(List<PeerAddress> live) => IsAdmitted
         ? _options.Seeds.Take(1).Where(first => !live.Contains(first) && _options.Resolve(first).Count == 1)

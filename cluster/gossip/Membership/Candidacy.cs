@@ -12,9 +12,6 @@ internal enum Candidacy : byte
     /// <summary>The seeds of all known nodes have answered, and none has a cluster.</summary>
     SeedsAreEmpty = 2,
 
-    /// <summary>It is the first seed, or has no seeds.</summary>
-    FirstSeed = 3,
-
     /// <summary>It has the data of a backup.</summary>
-    Restored = 4,
+    Restored = 3,
 }

@@ -51,6 +51,6 @@ internal sealed class ClusterConflicts(ClusterIdentity identity, MemberMap map, 
             from, theirs, own.Stage == AffiliationStage.Unaffiliated ? "none" : own.Id,
             own.Stage == AffiliationStage.Unaffiliated ? "MAREKVS_CLUSTER_RESTORE names another restore"
             : own.Id.Lineage == theirs.Lineage ? "one of the two was restored from a backup"
-            : "the clusters were founded separately, for example by a first seed that lost its disk");
+            : "the clusters were founded separately, for example by a sole seed that lost its disk");
     }
 }

@@ -13,7 +13,6 @@ internal sealed class FounderElection(ClusterIdentity identity, MemberMap map, S
     {
         (AffiliationStage.Restored, null) => Candidacy.Restored,
         (not AffiliationStage.Unaffiliated, _) => Candidacy.None,
-        (_, null) when MayFound && seeds.IsFirstSeed => Candidacy.FirstSeed,
         _ when !seeds.HaveAllAnswered => Candidacy.AwaitsSeeds,
         _ => MayFound && PeerAwaitingSeeds is null ? Candidacy.SeedsAreEmpty : Candidacy.None,
     };

@@ -27,7 +27,7 @@ public sealed class ClusterIdTests
 
     [TestMethod]
     [Timeout(180_000)]
-    public async Task WipedFirstSeed_ThatFoundedASecondCluster_OverwritesNothing()
+    public async Task WipedSoleSeed_ThatFoundedASecondCluster_OverwritesNothing()
     {
         using ProcessCluster cluster = await StartWithKeyAsync();
         (NodeProcess seed, NodeProcess other) = (cluster.Nodes[0], cluster.Nodes[1]);

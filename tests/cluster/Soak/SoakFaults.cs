@@ -31,7 +31,7 @@ internal sealed class SoakFaults(ProcessCluster cluster, NodeNetwork network, So
         int[] region = layout.NodesIn(layout.RegionByNode[numbers[0] - 1]);
         if (fault == "wipe")
         {
-            // Not the first seed, which begins an empty cluster when the others are slow to find it.
+            // Not the sole seed, which begins an empty cluster when the others are slow to find it.
             nodes = [.. nodes.Where(node => node != cluster.Nodes[0])];
             nodes[0].Kill();
             cluster.Wipe(nodes[0]);

@@ -56,10 +56,11 @@ public sealed class EmptyNodeTests
     [TestMethod]
     [DataRow(2)]
     [DataRow(4)]
-    public void WipedFirstSeed_ThatFoundedASecondCluster_IsKeptApartUntilItIsWipedAgain(int nodes)
+    public void WipedSoleSeed_ThatFoundedASecondCluster_IsKeptApartUntilItIsWipedAgain(int nodes)
     {
         using var cluster = new GossipingCluster(nodes);
         GossipingNode seed = Wipe(cluster.Nodes[0]);
+        seed.Seeds = [seed.Address];
         cluster.Isolate(seed);
         cluster.Start(seed);
         cluster.AwaitServing(seed);
@@ -99,9 +100,10 @@ public sealed class EmptyNodeTests
     }
 
     [TestMethod]
+    [DataRow(null)]
     [DataRow(IdentityOptions.NoFounder)]
     [DataRow((ushort)1)]
-    public void WipedFirstSeed_WithAStatedFounder_FoundsNothingWhileASeedIsSilent(ushort founder)
+    public void WipedFirstSeed_FoundsNothingWhileASeedIsSilent(ushort? founder)
     {
         using var cluster = new GossipingCluster(2) { Settings = new IdentityOptions { Founder = founder } };
         GossipingNode seed = Wipe(cluster.Nodes[0]);

@@ -25,6 +25,8 @@ internal sealed class GossipingNode(SimulatedNode node, int replicas, Random ran
 
     public PeerAddress Address { get; } = AddressOf(node.Number);
 
+    public PeerAddress[] Seeds { get; set; } = [AddressOf(1), AddressOf(2)];
+
     public MembershipProtocol Membership { get; private set; } = null!;
 
     public RecordingLogger Log { get; } = new();
@@ -43,7 +45,7 @@ internal sealed class GossipingNode(SimulatedNode node, int replicas, Random ran
             Replicas = replicas,
             Interval = TimeSpan.FromMilliseconds(RoundMilliseconds),
             DownAfter = TimeSpan.FromSeconds(1),
-            Seeds = [AddressOf(1), AddressOf(2)],
+            Seeds = Seeds,
             Memory = _memory,
             Nonce = (ulong)random.NextInt64(),
         };
