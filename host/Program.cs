@@ -41,6 +41,7 @@ async Task<int?> LaunchAsync(LaunchOptions options, int restarts)
         : NodeLogging.Open(settings, time, mistakes);
     using ILoggerFactory logs = logging.Factory;
     await using NodeBlueprint blueprint = NodeBlueprint.Draw(settings, logs, time, mistakes);
+    blueprint.ValidateCluster(mistakes);
     blueprint.State.Restarts = restarts;
     logging.Follow(blueprint.Live);
     if (mistakes.Count > 0)

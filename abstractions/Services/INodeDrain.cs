@@ -6,7 +6,7 @@ public interface INodeDrain
     /// <summary>The state of the handoff to other nodes: none, running, done or failed.</summary>
     string Handover { get; }
 
-    /// <summary>Whether the other nodes confirmed the handoff in time.</summary>
+    /// <summary>Whether the handoff ended in time, with this node's writes on another node's disk.</summary>
     bool IsConfirmed { get; }
 
     /// <summary>The state of the checkpoint that follows the handoff: none, running, done or failed.</summary>

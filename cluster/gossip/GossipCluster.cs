@@ -38,7 +38,12 @@ internal sealed class GossipCluster : ICluster, IMessageRelay, ICommandRouter, I
         }
 
         var secrets = new ClusterSecrets(settings, context.Time, context.Logger);
-        WarnOfOpenness(secrets);
+        if (settings.IsExposedWithoutSecret)
+        {
+            context.Logger.LogWarning(
+                "Gossip is not authenticated: anyone who reaches {Gossip} can add and remove members. Set MAREKVS_CLUSTER_SECRET", settings.Gossip);
+        }
+
         var file = new IdentityFile(context.Directory, new Complaints(context.Time, context.Logger));
         _identity = new ClusterIdentity(
             file.Load(settings.ClusterName, context.Replica.Start == ReplicaStart.New), settings.Identity, file.TrySave, context.Logger);
@@ -139,6 +144,8 @@ internal sealed class GossipCluster : ICluster, IMessageRelay, ICommandRouter, I
             _context.Logger.LogWarning("Not all peers have caught up with this node; its writes remain in the journal");
         }
     }
+
+    public bool IsHandedOver => _replication.IsHandedOver;
 
     public async Task<string?> RemoveAsync(string node, bool force, CancellationToken cancellation) =>
         Refusal ?? _membership.Remove(node, force ? 0 : await _replication.CountPartitionsAtRiskAsync().WaitAsync(cancellation));
@@ -261,15 +268,4 @@ internal sealed class GossipCluster : ICluster, IMessageRelay, ICommandRouter, I
         : View.Self.State == MemberState.Joining && WriteRefusal is string wrong ? wrong
         : View.Self.State == MemberState.Joining ? "LOADING this node is joining the cluster"
         : null;
-
-    private void WarnOfOpenness(ClusterSecrets secrets)
-    {
-        bool isOpen = !_settings.Gossip.IsLoopback || !_settings.Mesh.IsLoopback;
-        if (isOpen && !secrets.Gossip.IsSet)
-        {
-            _context.Logger.LogWarning(
-                "Everybody who reaches {Gossip} or {Mesh} can join the cluster and change all data: set " +
-                "MAREKVS_CLUSTER_SECRET", _settings.Gossip, _settings.Mesh);
-        }
-    }
 }

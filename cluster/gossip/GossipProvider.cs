@@ -20,4 +20,14 @@ public sealed class GossipProvider : IClusterProvider
         ArgumentNullException.ThrowIfNull(context);
         return new GossipCluster(context, GossipSettings.Read(context.Settings));
     }
+
+    public string? Validate(ProviderSettings settings, bool requiresTls)
+    {
+        ArgumentNullException.ThrowIfNull(settings);
+        return !requiresTls && GossipSettings.Read(settings) is { IsExposedWithoutSecret: true, AllowsUnauthenticated: false } exposed
+            ? $"anyone who reaches the cluster ports {exposed.Gossip} and {exposed.Mesh} could join and read all data: set the same " +
+                "MAREKVS_CLUSTER_SECRET on all nodes, or require TLS between them (tls-cluster yes). On a network that only the nodes " +
+                "can reach, MAREKVS_CLUSTER_ALLOW_UNAUTHENTICATED=true waives this"
+            : null;
+    }
 }

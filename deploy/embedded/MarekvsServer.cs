@@ -121,6 +121,7 @@ public sealed class MarekvsServer : IHostedService, IAsyncDisposable, IDisposabl
         // The node adds a provider of its own, which must not end up in the application's factory.
         using var logs = new LoggerFactory(_options.Logs is { } target ? [new ForwardedLogs(target)] : []);
         await using NodeBlueprint blueprint = NodeBlueprint.Draw(settings, logs, _options.Time, errors, _options.Plugins);
+        blueprint.ValidateCluster(errors);
         if (errors.Count > 0)
         {
             throw new MarekvsStartException($"Wrong options:{string.Concat(errors.Select(static error => $"{Environment.NewLine}  {error}"))}");

@@ -42,7 +42,7 @@ internal sealed class StateService(NodeRun run, NodeLifetime lifetime, NodeDrain
 
     public string Checkpoint => drain.Checkpoint;
 
-    public void Begin() => drain.Begin(cluster.LeaveAsync, () => data.Keyspace.CheckpointAsync());
+    public void Begin() => drain.Begin(cluster.DrainAsync, () => data.Keyspace.CheckpointAsync());
 
     public void RequestStop(bool waitsForReplicas)
     {

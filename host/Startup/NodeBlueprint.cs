@@ -175,6 +175,16 @@ internal sealed class NodeBlueprint : IAsyncDisposable
         return blueprint;
     }
 
+    /// <summary>Lets the cluster provider refuse its settings, now and whenever the TLS options change. Tools that open no cluster skip this.</summary>
+    public void ValidateCluster(List<string> errors)
+    {
+        Tls.Validate = options => Plugins.Cluster?.Validate(ClusterSettings!, requiresTls: options.BetweenNodes == Demand.Yes);
+        if (Tls.Validate(Tls.Options) is { } error)
+        {
+            errors.Add(error);
+        }
+    }
+
     /// <summary>Opens a store of the chosen provider in a directory.</summary>
     public IStore OpenStore(string directory)
     {

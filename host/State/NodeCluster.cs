@@ -27,11 +27,15 @@ internal sealed class NodeCluster(NodeSettings settings, ClientRegistry clients,
     public bool ShowsCluster => Current.IsDistributed && settings.Get(SettingTable.ShowsCluster);
 
     /// <summary>Hands over to the other nodes, as long as the grace period lasts; clients are served meanwhile.</summary>
-    /// <returns>Whether they took over in time.</returns>
+    /// <returns>Whether that ended in time.</returns>
     public async Task<bool> LeaveAsync()
     {
         using var grace = new CancellationTokenSource(LeaveWithin, time);
         await Current.LeaveAsync(grace.Token);
         return !grace.IsCancellationRequested;
     }
+
+    /// <summary>Like <see cref="LeaveAsync"/>.</summary>
+    /// <returns>Whether this node's writes are on another node's disk.</returns>
+    public async Task<bool> DrainAsync() => await LeaveAsync() && Current.IsHandedOver;
 }

@@ -16,7 +16,7 @@ internal sealed class NodeDrain(NodeLifetime lifetime, ILogger logger)
     /// <summary>How far the wait for the other nodes is: none, running, done or failed.</summary>
     public string Handover => Describe(_leave);
 
-    /// <summary>Whether that wait ended because they had taken over, and not because its time was up.</summary>
+    /// <summary>Whether that wait ended with this node's writes on another node's disk.</summary>
     public bool IsConfirmed => _leave is { IsCompletedSuccessfully: true, Result: true };
 
     /// <summary>Whether the store has everything: none, running, done or failed.</summary>

@@ -37,6 +37,9 @@ internal sealed class NodeTls : INodeTls, IDisposable
     /// </summary>
     public TlsOptions Wanted { get; set; }
 
+    /// <summary>Returns why options must not apply, or null.</summary>
+    public Func<TlsOptions, string?> Validate { get; set; } = static _ => null;
+
     /// <summary>When the certificate for clients ends; null without one.</summary>
     public DateTimeOffset? ExpiresAt => _state.Credentials?.Certificate?.NotAfter.ToUniversalTime();
 
@@ -49,6 +52,12 @@ internal sealed class NodeTls : INodeTls, IDisposable
         lock (_lock)
         {
             TlsOptions options = Wanted;
+            if (Validate(options) is { } refusal)
+            {
+                Wanted = Options;
+                return refusal;
+            }
+
             bool isUsed = Answers(options) || options.ToMaster;
             try
             {

@@ -80,6 +80,9 @@ public interface ICluster : IAsyncDisposable
     /// <param name="cancellation">The grace period ended: go as things stand.</param>
     Task LeaveAsync(CancellationToken cancellation);
 
+    /// <summary>Whether the last completed <see cref="LeaveAsync"/> left this node's writes on the disk of a node that stays.</summary>
+    bool IsHandedOver => IsDistributed;
+
     /// <summary>The figures INFO and the metrics show.</summary>
     IReadOnlyList<ClusterFigure> ReadFigures();
 }

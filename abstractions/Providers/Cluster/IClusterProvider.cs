@@ -21,6 +21,12 @@ public interface IClusterProvider
     /// <returns>The open cluster; the caller disposes it.</returns>
     /// <exception cref="ClusterException">It cannot be opened; the message says what to do.</exception>
     ICluster Open(ClusterContext context);
+
+    /// <summary>Validates the settings as a whole: before the node starts, and before its TLS options change.</summary>
+    /// <param name="settings">Every declared setting.</param>
+    /// <param name="requiresTls">Whether peers must present a certificate.</param>
+    /// <returns>The error and its remedy, or null.</returns>
+    string? Validate(ProviderSettings settings, bool requiresTls) => null;
 }
 
 /// <summary>What a cluster provider gets.</summary>

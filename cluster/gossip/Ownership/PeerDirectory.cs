@@ -40,6 +40,7 @@ internal sealed class PeerDirectory
         {
             PeerHoldings peer = GetOrAdd(member.Origin.Node);
             (peer.IsServing, peer.IsInOtherRegion) = (member.State is MemberState.Active or MemberState.Leaving, member.Region != region);
+            peer.IsActive = member.State == MemberState.Active;
         }
 
         Sort();

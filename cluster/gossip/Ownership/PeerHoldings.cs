@@ -32,6 +32,9 @@ internal sealed class PeerHoldings(ushort node)
     /// <summary>Whether it serves clients.</summary>
     public bool IsServing { get; set; }
 
+    /// <summary>Whether it serves clients and is not draining.</summary>
+    public bool IsActive { get; set; }
+
     public bool IsInOtherRegion { get; set; }
 
     /// <summary>Whether it has reported on this connection that it is sharded.</summary>

@@ -9,6 +9,8 @@ internal sealed class SyncWait(params PeerHoldings[] peers)
 
     public bool IsOver => Array.TrueForAll(_asked, asked => asked.Syncs.Answered >= asked.Number);
 
+    public bool HasActivePeer => Array.Exists(_asked, static asked => asked.Peer.IsActive);
+
     /// <summary>Whether a connection has ended on which an answer was to come.</summary>
     public bool IsBroken => Array.Exists(_asked, asked => asked.Peer.Syncs != asked.Syncs);
 }

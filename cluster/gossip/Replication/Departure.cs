@@ -12,6 +12,10 @@ internal sealed class Departure(Replicator replicator, PartitionKeeper keeper)
     /// <summary>Whether the others may be told that this node has left: they wait for nothing of such a one.</summary>
     public bool IsDispensable => replicator.IsDispensable && (!keeper.TracksHoldings || _disks is { IsOver: true });
 
+    /// <summary>Whether the writes from before the wait are on the disk of a node that stays. The wait also ends without that, when no
+    /// such node is connected, so that an isolated node can stop.</summary>
+    public bool IsHandedOver => replicator.IsDispensable && _disks is { IsOver: true, HasActivePeer: true };
+
     /// <summary>Goes on waiting.</summary>
     /// <returns>Whether the node may go, as far as what was written before the wait is concerned.</returns>
     public bool Look()

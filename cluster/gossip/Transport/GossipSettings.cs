@@ -36,7 +36,7 @@ internal sealed record GossipSettings
                 "a list of names or addresses such as marekvs-0.marekvs:7946, 10.0.0.7", text => TrySeeds(text, out _)),
         },
         new("founder", SettingKind.Text, Auto,
-            "Which empty node may found the cluster: a node ID for a new cluster, none for an existing one, or auto for the first seed.")
+            "Which node may found the cluster once all seeds have answered as empty: a node ID, none, or auto for any.")
         {
             Form = new("auto, none or a node ID", text => text is Auto or "none" || IsBetween(text, 1, ushort.MaxValue)),
         },
@@ -103,6 +103,8 @@ internal sealed record GossipSettings
         },
         new("secretFile", SettingKind.Text, "",
             "A file with the secret and, optionally, the accepted secret on a second line. Changes apply without a restart."),
+        new("allowUnauthenticated", SettingKind.Boolean, "false",
+            "Allows cluster ports beyond loopback without a secret or TLS. Anyone who reaches them can read and change all data."),
         new("region", SettingKind.Text, "", "Region of this node. Each region stores all data, and commands do not wait for other regions.")
         {
             Variable = "MAREKVS_REGION",
@@ -174,6 +176,11 @@ internal sealed record GossipSettings
     /// <summary>Empty: none.</summary>
     public required string SecretFile { get; init; }
 
+    public required bool AllowsUnauthenticated { get; init; }
+
+    /// <summary>Whether other machines can reach a cluster port that no secret protects.</summary>
+    public bool IsExposedWithoutSecret => !(Gossip.IsLoopback && Mesh.IsLoopback) && Secret.Length == 0 && SecretFile.Length == 0;
+
     public required string Region { get; init; }
 
     public required string Zone { get; init; }
@@ -217,6 +224,7 @@ internal sealed record GossipSettings
             Secret = settings.Text("secret"),
             AcceptedSecret = settings.Text("acceptedSecret"),
             SecretFile = settings.Text("secretFile"),
+            AllowsUnauthenticated = settings.Boolean("allowUnauthenticated"),
             Region = settings.Text("region"),
             Zone = settings.Text("zone"),
             Compresses = settings.Text("compression") != "none",

@@ -71,6 +71,7 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
     private volatile Members? _members;
     private volatile bool _hasSeenAllPartitions;
     private bool _isDispensable;
+    private volatile bool _isHandedOver;
     private long _figuresAt;
     private int _membersInStep;
     private long _progressAt = ProgressEvery;
@@ -171,6 +172,9 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
 
     /// <summary>See <see cref="Departure.IsDispensable"/>; as of the last drain.</summary>
     public bool IsDispensable => !_keeper.TracksHoldings || Volatile.Read(ref _isDispensable);
+
+    /// <summary>See <see cref="Departure.IsHandedOver"/>; as of the last completed drain.</summary>
+    public bool IsHandedOver => _isHandedOver;
 
     /// <summary>Called once, when that has come about, on a background thread.</summary>
     public Action OnCaughtUp { get; init; } = () => { };
@@ -608,6 +612,7 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
             Volatile.Write(ref _isDispensable, drain.Departure.IsDispensable);
             if (isOver)
             {
+                _isHandedOver = drain.Departure.IsHandedOver;
                 drain.Done.TrySetResult();
             }
         }

@@ -46,6 +46,7 @@ internal sealed class TestNode : IAsyncDisposable
 
         NodeSettings settings = SettingsReader.Read(ConfigFile, variables, Mistakes, redis);
         _blueprint = NodeBlueprint.Draw(settings, NullLoggerFactory.Instance, TimeProvider.System, Mistakes, Features);
+        _blueprint.ValidateCluster(Mistakes);
     }
 
     /// <summary>The test program has no plugins folder, so it has the features compiled in.</summary>

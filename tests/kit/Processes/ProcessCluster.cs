@@ -51,7 +51,7 @@ public sealed class ProcessCluster : IDisposable
 
     /// <summary>Starts nodes and waits until all serve and are in step.</summary>
     /// <param name="count">How many.</param>
-    /// <param name="secret">What they all know.</param>
+    /// <param name="secret">What they all know. Nodes in a <paramref name="network"/> need one.</param>
     /// <param name="settings">Further variables of every node.</param>
     /// <param name="network">Where they live; null: on loopback.</param>
     /// <param name="showsLogs">Whether their logs are shown in the end.</param>
