@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using System.Runtime.InteropServices;
 using Marekvs.Abstractions.Services;
 using Microsoft.Win32.SafeHandles;
@@ -43,15 +44,17 @@ internal static class RunFile
     /// <summary>On Linux, .NET reports neither the inode nor the true creation time.</summary>
     private static byte[] HeaderOf(SafeFileHandle file)
     {
+        byte[] status = new byte[StatusBytes];
         if (!OperatingSystem.IsLinux())
         {
-            return [Format, .. new byte[12], .. BitConverter.GetBytes(File.GetCreationTimeUtc(file).Ticks)];
+            BinaryPrimitives.WriteInt64LittleEndian(status.AsSpan(CreationTimeAt), File.GetCreationTimeUtc(file).Ticks);
+        }
+        else if (Statx(file, path: [0], EmptyPath, InodeAndCreationTime, status) != 0)
+        {
+            throw new IOException($"statx failed: {Marshal.GetLastPInvokeErrorMessage()}");
         }
 
-        byte[] status = new byte[StatusBytes];
-        return Statx(file, path: [0], EmptyPath, InodeAndCreationTime, status) == 0
-            ? [Format, .. status.AsSpan(InodeAt, 8), .. status.AsSpan(CreationTimeAt, 12)]
-            : throw new IOException($"statx failed: {Marshal.GetLastPInvokeErrorMessage()}");
+        return [Format, .. status.AsSpan(InodeAt, 8), .. status.AsSpan(CreationTimeAt, 12)];
     }
 
     [DllImport("libc", EntryPoint = "statx", SetLastError = true)]
