@@ -1,4 +1,3 @@
-using System.ComponentModel;
 
 namespace Marekvs.Abstractions;
 
@@ -413,24 +412,9 @@ public static class Limits
     /// <summary>Bytes of a regular expression in a JSON path.</summary>
     public const int JsonPatternBytesMax = 1024;
 
-    /// <summary>No bound: an entry of the journal holds whole names, so <see cref="EntryBytesMax"/> limits them. Kept
-    /// for programs that refer to it.</summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public const int NameBytesMax = 512 * 1024 * 1024;
-
     /// <summary>The longest key name that consecutive journal records share. Replicas hash the name for each record, so for longer ones
     /// the size of the entry has to bound that work.</summary>
     public const int RepeatedNameBytesMax = 64 * 1024;
-
-    /// <summary>No bound: a client has one call that waits, so the number of clients limits them. Kept for programs
-    /// that refer to it.</summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public const int ParkedCallsMax = 100_000;
-
-    /// <summary>No bound: how deep replies are nested is written in the commands, whatever clients send. Kept for
-    /// programs that refer to it.</summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public const int ReplyDepthMax = 64;
 
     /// <summary>Bytes at which a command that brings in keys or elements of an RDB file is sent; a larger collection
     /// comes in several.</summary>

@@ -103,7 +103,8 @@ internal sealed class CallRouter : IDisposable
         }
         else if (outcome.End == RoutedEnd.Answered)
         {
-            return Complete(client, call, step.Node, outcome);
+            _forwarder.Observe(client, call, step.Node, outcome);
+            return Route.Replied;
         }
         else if (outcome.End == RoutedEnd.InDoubt && !call.IsReadOnly)
         {
@@ -236,26 +237,6 @@ internal sealed class CallRouter : IDisposable
     {
         bool agrees = await agreement;
         (client.Refusals ??= new Refusals()).Add(agrees ? (ushort)0 : node, _coordinators.Epoch);
-    }
-
-    private Route Complete(ClientRouting client, in Call call, ushort node, RoutedReply reply)
-    {
-        // During the switch, a partition coordinator of protocol version 7 passes calls on to the global coordinator. The write is
-        // then in a journal that the reply has not waited for; the reply to any request does.
-        if (node != 0 && reply.JournalPosition == 0 && client.Destination?.Role == Role.PartitionCoordinator && _coordinators.IsGlobal &&
-            _coordinators.CoordinatorOf(Destination.Global) is > 0 and var global && global != _coordinators.Self)
-        {
-            return client.Await(new PendingCall(global, CatchUpAsync(global, reply)), Destination.Global);
-        }
-
-        _forwarder.Observe(client, call, node, reply);
-        return Route.Replied;
-    }
-
-    private async Task<RoutedReply> CatchUpAsync(ushort node, RoutedReply reply)
-    {
-        RoutedReply probe = await _coordinators.Router.Send(node, HandoffMessages.Write(new ProbeRequest())).Reply;
-        return reply with { JournalPosition = probe.Reach, Reach = probe.Reach };
     }
 
     private Route Broadcast(ClientRouting client, in Call call)

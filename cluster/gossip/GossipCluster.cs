@@ -163,7 +163,7 @@ internal sealed class GossipCluster : ICluster, IMessageRelay, ICommandRouter, I
             new("members_incompatible", "Members with incompatible record kinds; they own no partitions.",
                 view.Members.Count(m => !m.IsCompatible)),
             new("record_kinds_held", "Record kinds that are not written yet because some members do not support them.",
-                _context.Replica.Kinds?.Known.Count(kind => !kind.IsInUse) ?? 0),
+                _context.Replica.Kinds.Known.Count(kind => !kind.IsInUse)),
             new("view_number", "Membership views since startup.", view.Number),
             .. view.Members.Where(m => !m.IsSelf && m.State != MemberState.Left).Select(m => new ClusterFigure(
                 "peer_silence_seconds", "Time since a peer was last seen.",

@@ -21,6 +21,7 @@ internal sealed class StatusDocument(
         ClusterView view = cluster.View;
         JsonObject document = new()
         {
+            ["protocol"] = PeerProtocol.Number,
             ["node"] = new JsonObject
             {
                 ["id"] = settings.Read<int>("node.id"),

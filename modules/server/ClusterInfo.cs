@@ -51,6 +51,7 @@ internal static class ClusterInfo
     {
         text.Add("cluster_enabled", cluster.IsDistributed);
         text.Add("cluster_members", cluster.View.Members.Count);
+        text.Add("cluster_protocol", PeerProtocol.Number);
         if (cluster.Id is string id)
         {
             text.Add("cluster_id", id);

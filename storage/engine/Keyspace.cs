@@ -98,7 +98,12 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         {
             Scratch = new ScratchFiles(options.JournalDirectory),
             Databases = new Databases(options.Databases),
-            RangeSweeps = new RangeSweeps { Threshold = options.RangeTombstoneElements, QuietMilliseconds = options.CounterTrimQuietMilliseconds },
+            RangeSweeps = new RangeSweeps
+            {
+                Threshold = options.RangeTombstoneElements,
+                AreAvoided = options.AvoidsRangeTombstones,
+                QuietMilliseconds = options.CounterTrimQuietMilliseconds,
+            },
             Room = options.Room,
             PagesEagerly = options.PagesEagerly,
             CommitsEachPartition = options.CommitsEachPartition,
@@ -899,21 +904,18 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
     {
         var recovery = new Recovery(_data, _context, _reader, _tombstones, _changes, _holdings, _remembered.Starts);
         _data.Objects.Load(_store);
-        (_data.ValuePages.Store, _data.ValuePages.AreInUse) = (_store, state is { HasPagedValues: true });
-        (_data.ValuePages.HaveMoved, _data.ValuePages.HadIncoming) = (state is { HasMovedValues: true }, state is { HasIncomingValues: true });
+        _data.ValuePages.Store = _store;
         if (state is not null)
         {
             new StoreMigration(_data, _store, (done, total) => _options.Opening?.Advance(done, total), _time, _logger).Run(state);
         }
 
         _data.Moves.Load(_store);
-        (_data.Moves.HasRestamps, _data.Moves.HasRestampedCounters) = (state is { HasRestamps: true }, state is { HasRestampedCounters: true });
         _journalReader.Floor = _data.Moves.FirstForPeers;
         bool isStoreAhead = recovery.LoadPartitions(_store, _journal.Sequence);
         _modules.Load(_store);
-        _data.Resets.AreInUse = state is { HasStoredResets: true };
         _data.Resets.Load(_store);
-        _context.Clears.Load(_store, state is { HasStoredClears: true });
+        _context.Clears.Load(_store);
         _data.LateDeadlines.Load(_store);
         _sweeper.Resume(_store);
         if (state is null)
@@ -922,9 +924,9 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
             _rounds.Run(JournalSegment.HeaderBytes);
             _store.Flush();
         }
-        else if (state.IsClean || isStoreAhead)
+        else if (state.IsClean || state.IsOutdated || isStoreAhead)
         {
-            // From now on it is not clean: what is written next may be lost.
+            // From now on it is not clean: what is written next may be lost. The version is raised before the journal grows.
             _rounds.Run((long)_store.Watermark);
             _store.Flush();
         }

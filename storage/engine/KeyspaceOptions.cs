@@ -142,6 +142,9 @@ public sealed class KeyspaceOptions
     /// <summary>See <see cref="Limits.RangeTombstoneElementsMin"/>; tests lower it.</summary>
     internal int RangeTombstoneElements { get; init; } = Limits.RangeTombstoneElementsMin;
 
+    /// <summary>Makes every trim remove its elements one by one, as for a key with foreign counters; for tests.</summary>
+    internal bool AvoidsRangeTombstones { get; init; }
+
     /// <summary>See <see cref="Limits.CounterTrimQuietMilliseconds"/>; tests lower it to provoke refusals.</summary>
     internal int CounterTrimQuietMilliseconds { get; init; } = Limits.CounterTrimQuietMilliseconds;
 

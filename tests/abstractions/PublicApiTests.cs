@@ -3,12 +3,14 @@ using System.Reflection;
 namespace Marekvs.Abstractions.Tests;
 
 /// <summary>The analyzer reports what is gone from the public API; that types which modules implement ask for more, it
-/// does not.</summary>
+/// does not. The contracts of providers may change.</summary>
 [TestClass]
 public sealed class PublicApiTests
 {
     private const BindingFlags Declared = BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.Instance |
         BindingFlags.Static | BindingFlags.DeclaredOnly;
+
+    private static readonly string[] ProviderNamespaces = ["Marekvs.Abstractions.Cluster", "Marekvs.Abstractions.Storage"];
 
     [TestMethod]
     public void ShippedTypes_AskImplementersForNothingNew()
@@ -16,7 +18,7 @@ public sealed class PublicApiTests
         string[] shipped = ReadShipped();
         int count(string start) => shipped.Count(line => line.StartsWith(start, StringComparison.Ordinal));
         IEnumerable<string> added = typeof(Limits).Assembly.GetExportedTypes()
-            .Where(type => type.IsAbstract && shipped.Contains(type.FullName))
+            .Where(type => type.IsAbstract && shipped.Contains(type.FullName) && !ProviderNamespaces.Contains(type.Namespace))
             .SelectMany(type => type.GetMethods(Declared))
             .Where(method => method.IsAbstract)
             .GroupBy(NameOf)

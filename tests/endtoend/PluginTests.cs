@@ -44,49 +44,6 @@ public sealed class PluginTests
         AssertCounts(node, expected: 3);
     }
 
-    /// <summary>The node loads modules and a storage provider that were built against the API of the first version.
-    /// </summary>
-    [TestMethod]
-    public async Task Plugins_BuiltAgainstTheFirstVersion_Work()
-    {
-        string earlier = EarlierVersion.Build(EarlierVersion.First);
-        using var data = new TemporaryDirectory();
-        using NodeProcess node = await NodeProcess.StartAsync(new NodeSettings
-        {
-            DataDirectory = data.Path,
-            Storage = "rocksdb",
-            Environment = new Dictionary<string, string>
-            {
-                ["MAREKVS_PLUGINS"] = Path.Combine(Path.GetDirectoryName(earlier)!, "plugins"),
-                ["MAREKVS_MODULES"] = "keys,strings,hashes,sets,zsets,lists,streams,pubsub,hyperloglog",
-            },
-        });
-        using RespClient client = node.Connect();
-        foreach ((string command, string answer) in new[]
-        {
-            ("SET text one", "OK"),
-            ("APPEND text two", "6"),
-            ("INCRBY number 5", "5"),
-            ("HSET hash field value", "1"),
-            ("SADD set a b", "2"),
-            ("ZADD zset 1 a 2 b", "2"),
-            ("RPUSH list a b c", "3"),
-            ("XADD stream 1-1 field value", "1-1"),
-            ("PFADD sketch a b", "1"),
-            ("PUBLISH channel message", "0"),
-            ("SAVE", "OK"),
-            ("GET text", "onetwo"),
-            ("HGET hash field", "value"),
-            ("LPOP list", "a"),
-            ("XLEN stream", "1"),
-            ("DEL text hash", "2"),
-            ("DBSIZE", "6"),
-        })
-        {
-            Assert.AreEqual(answer, client.Call(command.Split(' ')).Text, command);
-        }
-    }
-
     [TestMethod]
     public async Task Features_ThatNeitherModulesNorThePluginsDirectoryName_AreLoadedUnlessDisabled()
     {

@@ -231,7 +231,7 @@ public sealed class ChangeSubscriberTests : IAsyncDisposable
     [TestMethod]
     [DataRow(false)]
     [DataRow(true)]
-    public async Task RunWithoutTheSubscriber_LeadsToARebuild(bool isOlderProgram)
+    public async Task RunWithoutTheSubscriber_LeadsToARebuild(bool hasStaleRows)
     {
         await StartAsync();
         await ExpectAsync("gone:Command", "SET gone v");
@@ -243,9 +243,9 @@ public sealed class ChangeSubscriberTests : IAsyncDisposable
         await _runner.ReopenAsync();
         Assert.AreEqual(0, CountStoredRows());
         _runner.Run("RENAME gone new");
-        if (isOlderProgram)
+        if (hasStaleRows)
         {
-            // It does not know these tables, and leaves them as they are.
+            // As if that run had left these tables alone.
             Store.Commit(untouched);
         }
 

@@ -10,22 +10,9 @@ namespace Marekvs.Storage.Engine.Tests;
 public sealed class InsertionOrderTests
 {
     [TestMethod]
-    public async Task Fields_WhileOlderNodesAreMembers_HaveNoTimestamp_AndKeepTheirPlacesAfterwards()
-    {
-        await using KeyspaceRunner runner = Open(negotiates: true);
-        Array.ForEach(["HSET h a 1 b 1", "HSET h c 1", "HSET h a 2"], line => runner.Run(line));
-        Assert.AreEqual(0, await CountTimestampsAsync(runner));
-
-        runner.Keyspace.Data.Kinds.Use([KindsInUse.InsertionOrderTag]);
-        runner.Run("HSET h d 1 b 3");
-        Assert.AreEqual(Resp.Bulks("b", "c", "a", "d"), runner.Run("HKEYS h"));
-        Assert.AreEqual(1, await CountTimestampsAsync(runner));
-    }
-
-    [TestMethod]
     public async Task Fields_WrittenToALargeHash_HaveNoTimestamp()
     {
-        await using KeyspaceRunner runner = Open(negotiates: false);
+        await using KeyspaceRunner runner = Open();
         string write = $"HSET h {string.Join(" v ", Enumerable.Range(0, 600))} v";
         runner.Run(write);
         Assert.AreEqual(512, await CountTimestampsAsync(runner));
@@ -45,8 +32,7 @@ public sealed class InsertionOrderTests
         Assert.AreEqual(hex, Convert.ToHexString(written.Written));
     }
 
-    private static KeyspaceRunner Open(bool negotiates) =>
-        new(RunnerSettings.RowForEach with { NegotiatesKinds = negotiates }, new SortedStore(), new HashesModule());
+    private static KeyspaceRunner Open() => new(RunnerSettings.RowForEach, new SortedStore(), new HashesModule());
 
     private static async Task<int> CountTimestampsAsync(KeyspaceRunner runner)
     {

@@ -45,15 +45,14 @@ public sealed class KindsInUseTests
     }
 
     [TestMethod]
-    public void Hash_OfTheFirstVersionWithTheSameModules_LeavesLaterKindsOut()
+    public void File_ThatAlsoListsKindsOfTheEngine_GivesTheKindsOfModules()
     {
         using var directory = new TemporaryDirectory();
-        KindsInUse kinds = Open(directory, isNew: true);
-        kinds.Use([.. kinds.Known.Where(kind => !kind.IsLater).Select(kind => kind.Tag)]);
+        File.WriteAllText(directory.Combine("kinds"), $"24 patch\n31 numbered database\n{Later} later\n{Own} own\n");
+        KindsInUse kinds = Open(directory, isNew: false);
 
-        Assert.AreEqual(kinds.FingerprintOfAll, kinds.Fingerprint);
-        Assert.IsNull(kinds.RefusalOf(ThirdParty));
-        Assert.IsNotNull(kinds.RefusalOf(Later));
+        CollectionAssert.AreEqual(new[] { Later, Own }, kinds.Known.Where(kind => kind.IsInUse).Select(kind => kind.Tag).ToArray());
+        Assert.IsNotNull(kinds.RefusalOf(ThirdParty));
     }
 
     private static KindsInUse Open(TemporaryDirectory directory, bool isNew)

@@ -122,91 +122,6 @@ public sealed class PagedValueTests : IAsyncDisposable
     }
 
     [TestMethod]
-    public async Task Version_OfTheStore_IsRaisedByTheFirstPagedValue()
-    {
-        await UnloadAfterAsync("SET k short");
-        Assert.AreEqual(6, Store.Get(StorageKeys.State)![0]);
-        await UnloadAfterAsync($"SET k {Large}");
-        await _runner.ReopenAsync();
-        await UnloadAfterAsync("SET other short");
-        Assert.AreEqual(7, Store.Get(StorageKeys.State)![0]);
-        Assert.IsFalse(CheckpointState.Read(Store.Get(StorageKeys.State)).IsLegacy);
-    }
-
-    [TestMethod]
-    [DataRow("EXISTS k")]
-    [DataRow("EXPIRE k 100")]
-    [DataRow("SETRANGE k 16380 patched", "SETBIT k 9000000 0", "APPEND k end")]
-    [DataRow("SETBIT k 16000000 1", "SETBIT k 14000000 0", DisplayName = "sparse")]
-    public async Task Value_InASingleRow_IsPagedAtTheNextStart(params string[] commands)
-    {
-        await UnloadAfterAsync([$"SET k {Large}", .. commands]);
-        (string value, string ttl, List<string> pages, StoredValue stored) = (_runner.Run("GET k"), _runner.Run("PTTL k"), PageContents(), Stored());
-        await _runner.Keyspace.DisposeAsync();
-        StoreInSingleRows();
-
-        await _runner.ReopenAsync();
-
-        Assert.AreEqual(stored with { Id = 0 }, Stored() with { Id = 0 });
-        CollectionAssert.AreEqual(pages.FindAll(static page => page.TrimEnd('0').Length > "808001".Length), PageContents(), "pages of zeros need no row");
-        Assert.AreEqual((0, 7), (Rows(StorageKeys.LargeValues).Count, Store.Get(StorageKeys.State)![0]));
-        Assert.AreEqual((value, ttl), (_runner.Run("GET k"), _runner.Run("PTTL k")));
-        await UnloadAfterAsync("DEL k");
-        Assert.IsEmpty(PageRows());
-
-        StoredValue Stored() => StoredValue.ReadAll(HeadRow.Read(Rows(StorageKeys.Heads).Single().Value).PagedValues, hash: 0).Single();
-        List<string> PageContents() => Rows(StorageKeys.ValuePages).ConvertAll(static row => Convert.ToHexString(row.Value));
-    }
-
-    /// <summary>The same table has every HyperLogLog, so reading it would slow down each start. Only a downgrade can add such a row later.</summary>
-    [TestMethod]
-    public async Task SingleRows_AreNotSearchedAgain_AfterTheFirstCheckpoint()
-    {
-        await UnloadAfterAsync($"SET k {Large}");
-        await _runner.Keyspace.DisposeAsync();
-        StoreInSingleRows(keepsMark: true);
-
-        await _runner.ReopenAsync();
-
-        Assert.HasCount(1, Rows(StorageKeys.LargeValues));
-        Assert.AreEqual(Resp.Bulk(Large), _runner.Run("GET k"));
-    }
-
-    [TestMethod]
-    public async Task Paging_KilledAfterEveryBatch_GivesTheSameRows()
-    {
-        await UnloadAfterAsync($"SET a {Large[..100_000]}", $"SET b {Large[..9000]}", $"SET c {Large[..200_000]}");
-        await _runner.Keyspace.DisposeAsync();
-        StoreInSingleRows();
-        List<SortedStore> crashes = [];
-        Store.AfterCommit = () => crashes.Add(Store.Clone());
-        string expected = Migrate(Store, batchBytes: 40_000);
-        Store.AfterCommit = null;
-
-        Assert.IsGreaterThan(7, crashes.Count);
-        foreach (SortedStore crash in crashes)
-        {
-            Assert.AreEqual(7, crash.Get(StorageKeys.State)![0], "older versions refuse it before any row changes");
-            Assert.AreEqual(expected, Migrate(crash, batchBytes: 150_000));
-        }
-
-        string Migrate(SortedStore store, int batchBytes)
-        {
-            _runner.Keyspace.Data.Objects.Load(store);
-            new StoreMigration(_runner.Keyspace.Data, store, static (_, _) => { }, _runner.Time, NullLogger.Instance) { BatchBytes = batchBytes }
-                .Run(CheckpointState.Read(store.Get(StorageKeys.State)));
-            using IStoreScan scan = store.Scan([], []);
-            var rows = new StringBuilder();
-            while (scan.MoveNext())
-            {
-                rows.AppendLine(Convert.ToHexString([.. scan.Key, .. scan.Value]));
-            }
-
-            return rows.ToString();
-        }
-    }
-
-    [TestMethod]
     public async Task Export_HasWholeValues_AndThenOnlyPatches()
     {
         await UnloadAfterAsync($"SET k {Large}", "SETRANGE k 0 !", "SETRANGE sparse 200000 end");
@@ -240,31 +155,6 @@ public sealed class PagedValueTests : IAsyncDisposable
     {
         Array.ForEach(commands, command => _runner.Run(command));
         await _runner.Keyspace.ReloadAsync();
-    }
-
-    /// <summary>Rewrites the closed store as versions before paging wrote it.</summary>
-    private void StoreInSingleRows(bool keepsMark = false)
-    {
-        var (batch, row) = (new WriteBatch(), new RecordWriter());
-        foreach ((byte[] key, byte[] value) in Rows(StorageKeys.Heads))
-        {
-            HeadRow head = HeadRow.Read(value);
-            StoredValue[] paged = StoredValue.ReadAll(head.PagedValues, StorageKeys.HashIn(key));
-            row.Clear();
-            StoredValue.Attach(head.Value, paged, (one, index) => Store.Get(StorageKeys.ValuePage(0, one.Home, one.Id, index))).Write(row);
-            batch.Put([StorageKeys.LargeValues, .. key[1..]], row.Written);
-            (head with { Value = default, PagedValues = default, HasLargeValue = true }).Write(row);
-            batch.Put(key, row.Written);
-        }
-
-        batch.DeleteRange([StorageKeys.ValuePages], [StorageKeys.ValuePages + 1]);
-        if (!keepsMark)
-        {
-            batch.Delete(StorageKeys.ValuesArePaged);
-        }
-
-        batch.Put(StorageKeys.State, [6, .. Store.Get(StorageKeys.State)![1..]]);
-        Store.Commit(batch);
     }
 
     private List<string> PageRows() => Rows(StorageKeys.ValuePages).ConvertAll(static row => Convert.ToHexString([.. row.Key, .. row.Value]));

@@ -68,14 +68,12 @@ public sealed class PresenceTests
     private static KeyEntry KeyOf(ushort partition) => new([.. "k"u8], hash: 1, partition);
 
     /// <summary>Grants a lease on one key.</summary>
-    private sealed class OneLease : IKeyLeases
+    private sealed class OneLease : StubLeases
     {
         public const ulong Seen = 10;
 
-        public bool IsLeased(ushort partition, ReadOnlySpan<byte> name) => name.SequenceEqual("leased"u8);
+        public override bool IsLeased(ushort partition, ReadOnlySpan<byte> name) => name.SequenceEqual("leased"u8);
 
-        public void Bring(IReadOnlyList<KeyName> keys, Action done) => done();
-
-        public Stamp SeenThrough(ushort partition) => new(Seen);
+        public override Stamp SeenThrough(ushort partition) => new(Seen);
     }
 }

@@ -8,7 +8,7 @@ namespace Marekvs.Storage.Engine.Tests;
 [TestClass]
 public sealed class RecordStateTests
 {
-    /// <summary>Nodes of earlier versions hold the cell, and compare digests with this one.</summary>
+    /// <summary>Another node may hold the record as a cell, and compare digests with this one.</summary>
     [TestMethod]
     [DataRow(1u, 20ul, true)]
     [DataRow(1u, 10ul, true)]

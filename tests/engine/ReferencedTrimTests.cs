@@ -94,7 +94,7 @@ public sealed class ReferencedTrimTests
     [DataRow(20, true)]
     public async Task Trim_ThatIsInterrupted_IsCompletedByTheNextStart(int slices, bool lacksTombstones)
     {
-        await using Sites sites = Fill(pending: 1, new RunnerSettings { RunsInline = true, NegotiatesKinds = lacksTombstones });
+        await using Sites sites = Fill(pending: 1, new RunnerSettings { RunsInline = true, AvoidsRangeTombstones = lacksTombstones });
         sites.A.Run("XCLAIM k g c 0 12000 FORCE");
         var call = new SteppedCall(sites.A, "XTRIM k MAXLEN 3 ACKED");
         while (!call.Ticket.IsCommitted || slices-- > 0)

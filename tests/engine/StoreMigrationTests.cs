@@ -73,8 +73,7 @@ public sealed class StoreMigrationTests : IAsyncDisposable
         Assert.IsTrue(crashes.Exists(crash => MigrationCursor.Find(crash) is { Suspended.Length: > 0 }), "a batch ends within a collection");
         foreach ((int batch, SortedStore crash) in crashes.Index())
         {
-            int version = batch == 0 ? 5 : Rows(crash, StorageKeys.ValuePages).Count == 0 ? 6 : 7;
-            Assert.IsInRange(version, batch == 0 ? 5 : 7, crash.Get(StorageKeys.State)![0], "older versions refuse it before any row changes");
+            Assert.AreEqual(batch == 0 ? 5 : 14, crash.Get(StorageKeys.State)![0], "older versions refuse it before any row changes");
             Assert.AreEqual(expected, Dump(Migrate(crash, 1 << random.Next(10, 18))), $"after batch {batch}");
         }
     }
@@ -118,7 +117,6 @@ public sealed class StoreMigrationTests : IAsyncDisposable
         StoredValue[] paged = StoredValue.ReadAll(head.PagedValues, _runner.Keyspace.Data.HashOf("large"u8));
         RecordState value = StoredValue.Attach(head.Value, paged, (one, index) => store.Get(StorageKeys.ValuePage(0, one.Home, one.Id, index)));
         Assert.IsTrue(value.Load().Visible.SequenceEqual(payload));
-        Assert.AreEqual(7, store.Get(StorageKeys.State)![0]);
         Assert.IsTrue(crashes.Exists(crash => MigrationCursor.Find(crash) is { Suspended.Length: > 0 } at && !HeadRow.Read(at.Suspended).PagedValues.IsEmpty));
         string expected = Dump(store);
         crashes.ForEach(crash => Assert.AreEqual(expected, Dump(Migrate(crash, batchBytes: 200_000))));

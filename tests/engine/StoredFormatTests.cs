@@ -29,7 +29,7 @@ public sealed class StoredFormatTests
         var writer = new RecordWriter();
         state.Write(writer);
         Assert.AreEqual(
-            "06000000" + "33221100554477668899AABBCCDDEEFF" + "03000100" + "8877665544332211" + "01" + "AB",
+            "0E000000" + "33221100554477668899AABBCCDDEEFF" + "03000100" + "8877665544332211" + "01" + "AB",
             Convert.ToHexString(writer.Written));
         CheckpointState read = CheckpointState.Read(writer.Written);
         Assert.AreEqual(state.Identity, read.Identity);
@@ -42,7 +42,7 @@ public sealed class StoredFormatTests
     public void CheckpointState_AnotherVersionOrCutShort_Stops()
     {
         Assert.ThrowsExactly<JournalException>(() => CheckpointState.Read([1, 0, 0, 0]));
-        Assert.ThrowsExactly<JournalException>(() => CheckpointState.Read([14, .. new byte[40]]));
+        Assert.ThrowsExactly<JournalException>(() => CheckpointState.Read([15, .. new byte[40]]));
         Assert.ThrowsExactly<JournalException>(() => CheckpointState.Read([4, 0, 0, 0, 9]));
     }
 
@@ -143,7 +143,7 @@ public sealed class StoredFormatTests
 
     [TestMethod]
     [DataRow(0UL, "00")]
-    [DataRow(7UL, "08" + "00" + "0700000000000000" + "00" + "0000000000000000")]
+    [DataRow(7UL, "08" + "00" + "0700000000000000")]
     public void SliceRow_HasTheseBytes(ulong sequence, string flags)
     {
         var slice = new Slice { Keys = 2, KeysWithDeadline = 1, ChangedThrough = new Stamp(9), Sequence = sequence };
@@ -152,6 +152,23 @@ public sealed class StoredFormatTests
         slice.Write(row);
         Assert.AreEqual(
             "0200000000000000" + "0100000000000000" + "0900000000000000" + flags + "05" + "AB00000000000000", Convert.ToHexString(row.Written));
+    }
+
+    /// <summary>Store versions up to 13 wrote the sum of bucket 0 behind the sequence, even if it was 0.</summary>
+    [TestMethod]
+    [DataRow("")]
+    [DataRow("00" + "0000000000000000")]
+    public void SliceRow_WhoseSequenceIsCleared_KeepsItsDigest(string firstBucket)
+    {
+        string counts = "0200000000000000" + "0100000000000000" + "0900000000000000";
+        byte[] stored = Convert.FromHexString(counts + "08" + "00" + "0700000000000000" + firstBucket + "05" + "AB00000000000000");
+        Assert.AreEqual(7UL, Slice.Read(stored).Sequence);
+
+        Slice.ClearSequence(stored);
+
+        var row = new RecordWriter();
+        Slice.Read(stored).Write(row);
+        Assert.AreEqual(counts + "00" + "05" + "AB00000000000000", Convert.ToHexString(row.Written));
     }
 
     [TestMethod]

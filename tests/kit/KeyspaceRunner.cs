@@ -187,7 +187,7 @@ public sealed class KeyspaceRunner : IAsyncDisposable
             SubkeySink = RecordSubkeys,
             Cluster = Cluster,
             Modules = _settings.Modules,
-            RecordKindsFile = _settings.NegotiatesKinds ? _directory.Combine("kinds") : null,
+            AvoidsRangeTombstones = _settings.AvoidsRangeTombstones,
         };
         var keyspace = Keyspace.Open(options, _store, Modules.Types, Time, new Random(1), NullLogger.Instance);
         keyspace.EnabledEvents =
@@ -281,8 +281,8 @@ public sealed record RunnerSettings(
     /// <summary>No collection counts as small, so the store has a row for each element.</summary>
     public static RunnerSettings RowForEach => new(ResidentElementsMax: 0);
 
-    /// <summary>Whether newer record kinds stay unused until the test enables them, as in a cluster with older nodes.</summary>
-    public bool NegotiatesKinds { get; init; }
+    /// <summary>Whether every trim removes its elements one by one.</summary>
+    public bool AvoidsRangeTombstones { get; init; }
 
     /// <summary>See <see cref="KeyspaceOptions.IsArchived"/>.</summary>
     public bool IsArchived { get; init; }

@@ -65,12 +65,12 @@ public sealed class LongRemovalTests
         Assert.AreEqual(Resp.Bulk(rest), node.Run("JSON.GET k"));
     }
 
-    /// <summary>The streams are trimmed as beside an older node. The array loses its cursor too, which cannot wait for a sweep.</summary>
+    /// <summary>The streams are trimmed without tombstones. The array loses its cursor too, which cannot wait for a sweep.</summary>
     [TestMethod]
     [DynamicData(nameof(SlicedCases))]
     public async Task Removal_WithoutARangeTombstone_GivesTheSameInSlices(string fill, string setup, string command, string reply, string read, string shown)
     {
-        await using KeyspaceRunner node = await OpenAsync(new RunnerSettings(MemoryMax: 8 << 20) { NegotiatesKinds = fill == Stream }, fill, setup);
+        await using KeyspaceRunner node = await OpenAsync(new RunnerSettings(MemoryMax: 8 << 20) { AvoidsRangeTombstones = fill == Stream }, fill, setup);
 
         Assert.AreEqual(reply, node.Run(command));
 

@@ -181,30 +181,9 @@ public sealed class SlicedElementTests
         }
     }
 
-    [TestMethod]
-    [DataRow('1')]
-    [DataRow('2')]
-    [DataRow('3')]
-    [DataRow('4')]
-    [DataRow('5')]
-    [DataRow('6')]
-    public async Task RedoFile_OfAnEarlierVersion_IsCompleted(char version)
-    {
-        await using KeyspaceRunner node = await OpenAsync(Small, $"{Hash}; HSET a kept v");
-        Interrupt(node, "HDEL a %", slices: 2);
-        await node.Keyspace.DisposeAsync();
-        string path = Directory.GetFiles(node.JournalDirectory, "*.redo").Single();
-        byte[] file = await File.ReadAllBytesAsync(path);
-        byte[] body = version == '1' ? [.. new byte[64], .. file.AsSpan(12 + BinaryPrimitives.ReadInt32LittleEndian(file.AsSpan(8)))] : file[8..];
-        await File.WriteAllBytesAsync(path, [.. "MKVREDO"u8, (byte)version, .. body]);
-
-        await node.ReopenAsync();
-        Assert.AreEqual(":1\r\n", await FinishAsync(node, Start(node, "HLEN a")));
-    }
-
-    /// <summary>A trim may not write a range tombstone, as beside an older node.</summary>
+    /// <summary>A trim may not write a range tombstone.</summary>
     private static RunnerSettings SettingsFor(string command) =>
-        Small with { NegotiatesKinds = command.Contains("TRIM", StringComparison.Ordinal) || command.Contains("RANGE", StringComparison.Ordinal) };
+        Small with { AvoidsRangeTombstones = command.Contains("TRIM", StringComparison.Ordinal) || command.Contains("RANGE", StringComparison.Ordinal) };
 
     private static async Task<KeyspaceRunner> OpenAsync(RunnerSettings settings, string fill)
     {

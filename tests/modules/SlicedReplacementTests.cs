@@ -86,7 +86,7 @@ public sealed class SlicedReplacementTests
         Assert.AreEqual("*2\r\n$2\r\nf3\r\n$3\r\nnew\r\n", await FinishAsync(node, Start(node, "HGETALL c")));
     }
 
-    /// <summary>No range tombstone can be written, as beside an older node.</summary>
+    /// <summary>No range tombstone can be written.</summary>
     [TestMethod]
     [DataRow("XADD s MAXLEN 3 * f v")]
     [DataRow("XADD s MAXLEN 0 2-1 f v")]
@@ -98,7 +98,7 @@ public sealed class SlicedReplacementTests
     {
         const string Stream = "XADD s 1-# f v; XGROUP CREATE s g 0; XREADGROUP GROUP g c STREAMS s >";
         await using KeyspaceRunner plain = await OpenAsync(new RunnerSettings(), Stream);
-        await using KeyspaceRunner sliced = await OpenAsync(Small with { NegotiatesKinds = !command.Contains("IDMP", StringComparison.Ordinal) }, Stream);
+        await using KeyspaceRunner sliced = await OpenAsync(Small with { AvoidsRangeTombstones = !command.Contains("IDMP", StringComparison.Ordinal) }, Stream);
         long entries = sliced.Keyspace.Statistics.JournalEntries;
         plain.Advance(1000);
         sliced.Advance(1000);

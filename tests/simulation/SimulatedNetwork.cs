@@ -92,7 +92,7 @@ internal sealed class SimulatedNetwork(Random random)
     /// <summary>Takes what a node has to send.</summary>
     public void Collect(SimulatedNode from, long now)
     {
-        while (!from.IsHung && from.Conversations.TryTake(out Outgoing outgoing))
+        while (!from.IsHung && from.Conversations.Outbox.TryDequeue(out Outgoing outgoing))
         {
             (ushort, ushort) pair = Pair(from.Number, outgoing.Node);
             if (!_connections.TryGetValue(pair, out Connection connection))
@@ -193,9 +193,8 @@ internal sealed class SimulatedNetwork(Random random)
         else if (works && a.Knows(b) && b.Knows(a) && random.Next(100) < ConnectPercent)
         {
             _connections[pair] = new Connection(++_number, a.Life, b.Life, now + Silence);
-            byte version = Math.Min(a.Version, b.Version);
-            a.Conversations.Connect(b.Number, now, version);
-            b.Conversations.Connect(a.Number, now, version);
+            a.Conversations.Connect(b.Number, now);
+            b.Conversations.Connect(a.Number, now);
         }
     }
 

@@ -58,9 +58,6 @@ internal sealed class SimulatedNode : IDisposable
     /// <summary>Its region; change it only while the node is down.</summary>
     public string Region { get; set; } = "";
 
-    /// <summary>The highest protocol version on its connections.</summary>
-    public byte Version { get; set; } = MessageVersions.Own;
-
     /// <summary>Whether the process is suspended: it gets no ticks, and network events queue up.</summary>
     public bool IsHung { get; set; }
 

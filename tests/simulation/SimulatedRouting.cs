@@ -41,7 +41,7 @@ internal sealed class SimulatedRouting : SynchronizationContext, IRoutingHost, I
     /// <summary>The clients that have commands in progress.</summary>
     public List<RoutedClient> Busy { get; } = [];
 
-    /// <summary>Selects requests that this node refuses, as an older version would.</summary>
+    /// <summary>Selects requests that this node refuses.</summary>
     public Func<RoutedCommand, bool> Refuses { get; set; } = static _ => false;
 
     IEnumerable<IRoutedSession> IRoutingHost.Clients => Busy;

@@ -101,7 +101,7 @@ public sealed record ClusterMember(Origin Origin, bool IsSelf, MemberState State
 /// <summary>How much of the data a member keeps. The numbers reach the wire; they are append-only.</summary>
 public enum Keeping : byte
 {
-    /// <summary>Everything, or it is of a version that does not say.</summary>
+    /// <summary>Everything.</summary>
     All = 0,
 
     /// <summary>Everything, until the cluster has more nodes than copies.</summary>

@@ -59,7 +59,7 @@ public sealed class Fence(FenceKind kind, IReadOnlyList<ushort> partitions, Acti
     /// <summary>Whether it took too long: the call must not run.</summary>
     public bool HasLapsed => _lifetime == Lifetime.Lapsed;
 
-    /// <summary>See <see cref="IKeyLeases.IsCurrent"/>; known once it stands.</summary>
+    /// <summary>See <see cref="CausalToken.Mark"/>; known once it stands.</summary>
     public long Mark { get; private set; }
 
     /// <summary>Whether it guarantees everything that another kind does.</summary>

@@ -13,15 +13,15 @@ public interface ICommandRouter
     ushort SoftOwnerOf(ushort partition, ushort except = 0);
 
     /// <summary>The other nodes that are connected now.</summary>
-    IReadOnlyList<ushort> Peers => [];
+    IReadOnlyList<ushort> Peers { get; }
 
     /// <summary>Those of the <see cref="Peers"/> that are in this node's region.</summary>
-    IReadOnlyList<ushort> RegionPeers => Peers;
+    IReadOnlyList<ushort> RegionPeers { get; }
 
     /// <summary>The node that coordinates the global keys of a partition for all regions; 0 when none can be reached.</summary>
     /// <param name="partition">0 to 4095.</param>
     /// <param name="except">A node that has refused; 0 for none.</param>
-    ushort CrossRegionCoordinatorOf(ushort partition, ushort except) => SoftOwnerOf(partition, except);
+    ushort CrossRegionCoordinatorOf(ushort partition, ushort except);
 
     /// <summary>Sends a command to another node.</summary>
     /// <param name="node">Its number.</param>

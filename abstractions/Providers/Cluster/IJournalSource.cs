@@ -9,10 +9,10 @@ public interface IJournalSource
     JournalCursor End { get; }
 
     /// <summary>A position behind which lies only what other nodes wrote.</summary>
-    long OwnEnd => End.Position;
+    long OwnEnd { get; }
 
     /// <summary>A running total of the bytes that this node has written itself.</summary>
-    long OwnBytes => End.Position;
+    long OwnBytes { get; }
 
     /// <summary>The position up to which the journal is on disk.</summary>
     long Synced { get; }
@@ -32,7 +32,7 @@ public interface IJournalSource
     /// <param name="position">The position.</param>
     Stamp FloorAt(long position);
 
-    /// <summary>Reads own entries, those that a closed stamp covers.</summary>
+    /// <summary>Reads own entries, those that a closed stamp covers. An entry is flagged if some of its records are left out.</summary>
     /// <param name="from">A position that <see cref="Resume"/>, <see cref="Jump"/> or a read before gave.</param>
     /// <param name="bytesMax">About how much to read; one entry is read however large.</param>
     /// <param name="wanted">The partitions whose records are read. What concerns all of them always is.</param>
@@ -40,17 +40,10 @@ public interface IJournalSource
     /// <exception cref="JournalReleasedException">The position is no longer kept.</exception>
     JournalRange Read(long from, int bytesMax, PartitionSet wanted, RecordWriter entries);
 
-    /// <summary>Like <see cref="Read"/>, and flags entries of which records were left out. Older readers refuse the flag.</summary>
-    /// <param name="from">The first position.</param>
-    /// <param name="bytesMax">About how much to read.</param>
-    /// <param name="wanted">The partitions whose records are read.</param>
-    /// <param name="entries">Receives the entries.</param>
-    JournalRange ReadFlagged(long from, int bytesMax, PartitionSet wanted, RecordWriter entries) => Read(from, bytesMax, wanted, entries);
-
     /// <summary>Loads a range in the background, so that reading it does not wait for the disk.</summary>
     /// <param name="from">The first position.</param>
     /// <param name="until">The position after the range.</param>
-    Task PrefetchAsync(long from, long until) => Task.CompletedTask;
+    Task PrefetchAsync(long from, long until);
 
     /// <summary>Moves this node's clock to the present, so that closed stamps go on while nothing is written.</summary>
     void Beat();
@@ -67,9 +60,7 @@ public interface IJournalSource
 
     /// <summary>Lets writes of clients that add data wait while the journal ends beyond a position.</summary>
     /// <param name="position">The position; <see cref="long.MaxValue"/> for none.</param>
-    void Throttle(long position)
-    {
-    }
+    void Throttle(long position);
 }
 
 /// <summary>Where a reader is in the journal of a node.</summary>

@@ -26,14 +26,12 @@ public interface IKeyCopies
     /// <summary>Has records named that a stream brings when a comparison has said all of them already. They do not change here, and
     /// may in copies.</summary>
     /// <param name="take">Receives them on the thread that takes streams in; it must not ask for anything here.</param>
-    void ReportOvertaken(ChangeTaker take)
-    {
-    }
+    void ReportOvertaken(ChangeTaker take);
 
     /// <summary>The partitions in which, since this was asked last, comparisons have brought what no stream will: any copy of their keys
     /// may hold what counts as removed here.</summary>
     /// <param name="writers">The origins whose streams come.</param>
-    PartitionSet TakeOvertaken(IReadOnlyList<Origin> writers) => PartitionSet.None;
+    PartitionSet TakeOvertaken(IReadOnlyList<Origin> writers);
 
     /// <summary>Brings a key into memory, on other threads when it has to be read from disk. What is asked of it before it
     /// is here waits for the disk.</summary>
@@ -62,14 +60,12 @@ public interface IKeyCopies
     /// the applied vector tell of them, and a copy may have such writes.</summary>
     /// <param name="partition">0 to 4095.</param>
     /// <param name="name">The key.</param>
-    IReadOnlyList<byte[]> ReadEarlyDeletes(ushort partition, ReadOnlySpan<byte> name) => [];
+    IReadOnlyList<byte[]> ReadEarlyDeletes(ushort partition, ReadOnlySpan<byte> name);
 
     /// <summary>Has the processor fetch keys together that are about to be glanced at; on any thread.</summary>
     /// <param name="bytes">Where their names lie.</param>
     /// <param name="names">Each name.</param>
-    void FetchGlanced(ReadOnlySpan<byte> bytes, ReadOnlySpan<Range> names)
-    {
-    }
+    void FetchGlanced(ReadOnlySpan<byte> bytes, ReadOnlySpan<Range> names);
 
     /// <summary>Answers a <see cref="KeyGlance"/>, on any thread and without waiting.</summary>
     /// <param name="name">The key; it need not exist.</param>
@@ -77,38 +73,36 @@ public interface IKeyCopies
     /// <param name="asker">Under which origin the asker writes.</param>
     /// <param name="record">Receives the record, if there is one.</param>
     /// <returns>Up to where that origin is applied in the key's partition; null when the key has to be copied.</returns>
-    Stamp? ReadGlanced(ReadOnlySpan<byte> name, bool isReplaced, Origin asker, RecordWriter record) => null;
+    Stamp? ReadGlanced(ReadOnlySpan<byte> name, bool isReplaced, Origin asker, RecordWriter record);
 
     /// <summary>Has other threads bring keys into memory for which there was no such answer; on any thread.</summary>
     /// <param name="names">The keys. Nothing keeps them there.</param>
     /// <returns>Completes on one of those threads, whatever came of it; null when nothing is read.</returns>
-    Task? LoadGlanced(IReadOnlyList<byte[]> names) => null;
+    Task? LoadGlanced(IReadOnlyList<byte[]> names);
 
     /// <summary>Checks such an answer, on any thread; what is written here from now on is stamped later.</summary>
     /// <param name="record">The record.</param>
     /// <returns>False when it is stamped too far ahead.</returns>
     /// <exception cref="RecordFormatException">It does not decode.</exception>
-    bool AdmitGlanced(ReadOnlySpan<byte> record) => false;
+    bool AdmitGlanced(ReadOnlySpan<byte> record);
 
     /// <summary>Keeps all other threads out of a partition, until this one disposes of the result: what it reads
     /// meanwhile is of one moment, and what it joins appears at one.</summary>
     /// <param name="partition">0 to 4095.</param>
-    IDisposable? Freeze(ushort partition) => null;
+    IDisposable? Freeze(ushort partition);
 
     /// <summary>Locks a partition for the provider's protocol thread, unless another thread keeps it locked, as while reading the
     /// disk. Locks may nest. Peers' writes must not be joined inside one.</summary>
     /// <param name="partition">0 to 4095, or null for all.</param>
     /// <returns>Whether <see cref="Unlock"/> has to follow.</returns>
-    bool TryLock(ushort? partition) => true;
+    bool TryLock(ushort? partition);
 
     /// <summary>Releases what <see cref="TryLock"/> has locked.</summary>
     /// <param name="partition">The same argument.</param>
-    void Unlock(ushort? partition)
-    {
-    }
+    void Unlock(ushort? partition);
 
     /// <summary>The number of locks refused so far. While it grows, postponed work should be retried soon.</summary>
-    long LockRefusals => 0;
+    long LockRefusals { get; }
 
     /// <summary>A hash of what is live in a key, the same on every node; 0 for nothing.</summary>
     /// <param name="partition">0 to 4095.</param>
@@ -117,11 +111,11 @@ public interface IKeyCopies
 
     /// <summary>Whether a key that is in memory is too large to cache.</summary>
     /// <param name="key">The key.</param>
-    bool IsLarge(KeyName key) => false;
+    bool IsLarge(KeyName key);
 
     /// <summary>Whether that is so because of its single value, which every push would have to carry whole.</summary>
     /// <param name="key">The key.</param>
-    bool HasLargeValue(KeyName key) => false;
+    bool HasLargeValue(KeyName key);
 
     /// <summary>Whether somebody waits for a key or watches it; also true if its partition cannot be locked.</summary>
     /// <param name="partition">0 to 4095.</param>
@@ -132,45 +126,33 @@ public interface IKeyCopies
     /// <param name="query">Which keys.</param>
     /// <param name="arrived">Called by any thread when they are listed.</param>
     /// <returns>Null when the store failed.</returns>
-    Task<KeyListing?> ListAsync(KeyQuery query, Action arrived) => Task.FromResult<KeyListing?>(null);
+    Task<KeyListing?> ListAsync(KeyQuery query, Action arrived);
 
     /// <summary>Lets the calls of a node that keeps everything raise and respect fences, as its peers do that keep a part.
     /// </summary>
     /// <param name="fences">Raises them; null when there are no such peers any more.</param>
-    void UseFences(IKeyLeases? fences)
-    {
-    }
+    void UseFences(IKeyLeases? fences);
 
     /// <summary>A node that kept everything keeps a part from now on, and uses fences for good.</summary>
     /// <param name="leases">What it may answer from of the partitions that it will not hold.</param>
-    void UseLeases(IKeyLeases leases)
-    {
-    }
+    void UseLeases(IKeyLeases leases);
 
     /// <summary>What clients of this node want to hear of keys that are not held here.</summary>
-    KeyEventKinds WantedEvents => KeyEventKinds.None;
+    KeyEventKinds WantedEvents { get; }
 
     /// <summary>Tells them what a holder has reported.</summary>
     /// <param name="happened">The event.</param>
-    void Notify(KeyEvent happened)
-    {
-    }
+    void Notify(KeyEvent happened);
 
     /// <summary>Says what other nodes want to hear of keys that are held here.</summary>
     /// <param name="kinds">Which events.</param>
     /// <param name="report">Takes each, with the number of the peer whose write it was or 0. It is called while others wait.
     /// </param>
-    void ReportEvents(KeyEventKinds kinds, Action<KeyEvent, ushort> report)
-    {
-    }
+    void ReportEvents(KeyEventKinds kinds, Action<KeyEvent, ushort> report);
 
-    /// <summary>The keys there are copies of; any thread may ask.</summary>
+    /// <summary>The keys that have copies here. They are read as they are asked for, by one thread at a time.</summary>
     /// <param name="partition">A partition that is not held.</param>
-    IReadOnlyList<byte[]> ListCopies(ushort partition);
-
-    /// <summary>The same in bounded memory. The keys are read as they are asked for, by one thread at a time.</summary>
-    /// <param name="partition">A partition that is not held.</param>
-    IEnumerable<byte[]> EnumerateCopies(ushort partition) => ListCopies(partition);
+    IEnumerable<byte[]> EnumerateCopies(ushort partition);
 
     /// <summary>Lets go of a copy: nobody is told, for nothing is deleted.</summary>
     /// <param name="partition">A partition that is not held.</param>
@@ -184,18 +166,16 @@ public interface IKeyCopies
     /// <param name="isWanted">Called with the partition locked, on any thread; false cancels.</param>
     /// <param name="done">Called if another thread has completed the task.</param>
     /// <returns>Whether there were any.</returns>
-    Task<bool> TrimAsync(KeyName key, Func<bool> isWanted, Action done) => Task.FromResult(false);
+    Task<bool> TrimAsync(KeyName key, Func<bool> isWanted, Action done);
 
     /// <summary>Whether it is worth bringing a copy into memory for <see cref="TryDrop"/>; no disk is waited for.</summary>
     /// <param name="partition">0 to 4095.</param>
     /// <param name="name">The key.</param>
-    bool MayDrop(ushort partition, ReadOnlySpan<byte> name) => true;
+    bool MayDrop(ushort partition, ReadOnlySpan<byte> name);
 
     /// <summary>Frees what was remembered for the next attempt to drop a copy.</summary>
     /// <param name="key">The key; its partition is locked.</param>
-    void CancelDrop(KeyName key)
-    {
-    }
+    void CancelDrop(KeyName key);
 
     /// <summary>What this node wrote in a partition while it did not hold it, and may still have.</summary>
     /// <param name="partition">A partition that is not held.</param>

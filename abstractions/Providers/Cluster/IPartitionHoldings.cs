@@ -64,7 +64,7 @@ public interface IPartitionHoldings
     /// <summary>Gets a partition ready to be brought in: nothing is removed from it any more, now or after a crash.</summary>
     /// <param name="partition">0 to 4095.</param>
     /// <returns>False while that takes its time.</returns>
-    bool TryPrepare(ushort partition) => !IsDropping(partition);
+    bool TryPrepare(ushort partition);
 
     /// <summary>Existing keys of a partition here.</summary>
     /// <param name="partition">0 to 4095.</param>

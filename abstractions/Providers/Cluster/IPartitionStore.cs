@@ -14,12 +14,12 @@ public interface IPartitionStore
 
     /// <summary>Whether the digest still includes elements of a trimmed range, so that a difference needs no repair yet.</summary>
     /// <param name="partition">The partition.</param>
-    bool IsSweeping(ushort partition) => false;
+    bool IsSweeping(ushort partition);
 
     /// <summary>False while the applied vector covers a trim that neither the digest nor the removals show. A peer with the same digest would
     /// adopt that vector, and miss the trim.</summary>
     /// <param name="partition">The partition.</param>
-    bool IsComparable(ushort partition) => true;
+    bool IsComparable(ushort partition);
 
     /// <summary>One hash of all digest bucket sums.</summary>
     /// <param name="partition">0 to 4095.</param>
@@ -38,7 +38,7 @@ public interface IPartitionStore
 
     /// <summary>Whether the node knows of nothing in a partition that the applied vector does not cover.</summary>
     /// <param name="partition">0 to 4095.</param>
-    bool IsTidy(ushort partition) => Read(partition, stackalloc ulong[Limits.DigestBuckets]).IsTidy;
+    bool IsTidy(ushort partition);
 
     /// <summary>Chunks that tell of deletes of everything which something may still arrive for. Whoever adopts the applied
     /// vector of any partition joins them before.</summary>
@@ -75,11 +75,11 @@ public interface IPartitionStore
     /// throughout is listed once, in any state that it has had meanwhile.</summary>
     /// <param name="partition">0 to 4095.</param>
     /// <param name="buckets">As for <see cref="ListKeys"/>.</param>
-    IEnumerable<KeyDigest> EnumerateKeys(ushort partition, byte[] buckets) => ListKeys(partition, buckets);
+    IEnumerable<KeyDigest> EnumerateKeys(ushort partition, byte[] buckets);
 
     /// <summary>Begins to collect a peer's keys that are too many for <see cref="ReadDiffering"/>.</summary>
     /// <param name="partition">0 to 4095.</param>
-    IPeerKeyList CreateKeyList(ushort partition) => new InMemoryKeyList(this, partition);
+    IPeerKeyList CreateKeyList(ushort partition);
 
     /// <summary>Writes records of a key, dead tombstones included, in the form <see cref="Join"/> takes; its name comes first.
     /// </summary>
@@ -98,24 +98,13 @@ public interface IPartitionStore
     /// <param name="buckets">As for <see cref="ListKeys"/>.</param>
     /// <param name="theirs">What that gave there.</param>
     /// <param name="bytesMax">About how long a chunk is at most.</param>
-    IEnumerable<ReadOnlyMemory<byte>> ReadDiffering(ushort partition, byte[] buckets, IReadOnlyList<KeyDigest> theirs, int bytesMax)
-    {
-        foreach (KeyDigest key in ListKeys(partition, buckets).Concat(theirs))
-        {
-            for (byte[]? from = []; from is not null;)
-            {
-                var chunk = new RecordWriter();
-                from = ReadChunk(partition, key.Name, from, bytesMax, chunk);
-                yield return chunk.WrittenMemory;
-            }
-        }
-    }
+    IEnumerable<ReadOnlyMemory<byte>> ReadDiffering(ushort partition, byte[] buckets, IReadOnlyList<KeyDigest> theirs, int bytesMax);
 
     /// <summary>A comparison with a peer's partition begins: nothing here was looked at yet.</summary>
     /// <param name="partition">0 to 4095.</param>
     /// <param name="theirs">The peer's applied vector; <see cref="Join"/> knows the comparison by it.</param>
     /// <returns>Tells in the end whether the vector may be adopted.</returns>
-    IPartitionWatch Watch(ushort partition, VersionVector theirs) => new UnwatchedPartition();
+    IPartitionWatch Watch(ushort partition, VersionVector theirs);
 
     /// <summary>Joins what a peer has of a part of a key, causally.</summary>
     /// <param name="partition">0 to 4095.</param>
@@ -134,50 +123,40 @@ public interface IPartitionStore
     /// <returns>Null if it would have to wait and may not; nothing is joined then.</returns>
     /// <exception cref="RecordFormatException">They do not decode.</exception>
     ApplyOutcome? JoinTogether(
-        ushort partition, ReadOnlySpan<ReadOnlyMemory<byte>> chunks, VersionVector theirs, Func<bool> isWanted, bool mayWait)
-    {
-        ArgumentNullException.ThrowIfNull(isWanted);
-        ApplyOutcome outcome = isWanted() ? ApplyOutcome.Applied : ApplyOutcome.OutOfPlace;
-        for (int i = 0; outcome == ApplyOutcome.Applied && i < chunks.Length; i++)
-        {
-            outcome = Join(partition, chunks[i].Span, theirs);
-        }
-
-        return outcome;
-    }
+        ushort partition, ReadOnlySpan<ReadOnlyMemory<byte>> chunks, VersionVector theirs, Func<bool> isWanted, bool mayWait);
 
     /// <summary>Loads the tombstones of partitions, so that <see cref="Read"/> needs no disk until the result is disposed.</summary>
     /// <param name="partitions">The partitions.</param>
-    IDisposable? LoadRemovals(IEnumerable<ushort> partitions) => null;
+    IDisposable? LoadRemovals(IEnumerable<ushort> partitions);
 
     /// <summary>The removals that <see cref="Read"/> leaves out because they are on disk. They are read like the chunks of
     /// <see cref="ReadDiffering"/>, and joined before those of <see cref="PartitionContext.Removals"/>.</summary>
     /// <param name="partition">0 to 4095.</param>
-    IEnumerable<ReadOnlyMemory<byte>> ReadStoredRemovals(ushort partition) => [];
+    IEnumerable<ReadOnlyMemory<byte>> ReadStoredRemovals(ushort partition);
 
     /// <summary>Changes when stored removals are discarded that a vector read earlier does not make up for. If that happens
     /// before <see cref="ReadStoredRemovals"/> has been read to its end, the comparison has to start again.</summary>
     /// <param name="partition">0 to 4095.</param>
     /// <returns>0 if there are none of that kind.</returns>
-    long RemovalsGenerationOf(ushort partition) => 0;
+    long RemovalsGenerationOf(ushort partition);
 
     /// <summary>Prepares to send a key in parts. The partition is locked, and the key is kept in memory.</summary>
     /// <param name="key">The key.</param>
     /// <param name="arrived">Called, on any thread, whenever a part has been read.</param>
     /// <returns>Null unless the key has a large value.</returns>
-    IValueTransfer? BeginTransfer(KeyName key, Action arrived) => null;
+    IValueTransfer? BeginTransfer(KeyName key, Action arrived);
 
     /// <summary>Whether <see cref="ReadChunk"/> or <see cref="IKeyCopies.ReadRecord"/> needs no disk for a part of a key. The answer
     /// holds while the partition is frozen.</summary>
     /// <param name="part">The part.</param>
-    bool IsInMemory(KeyPart part) => true;
+    bool IsInMemory(KeyPart part);
 
     /// <summary>Has parts of keys loaded by another thread, and keeps them in memory until the result is disposed.</summary>
     /// <param name="parts">The parts, in the order in which they are needed.</param>
     /// <param name="bytesMax">About how much to load.</param>
     /// <param name="arrived">Called when that is done, or has failed.</param>
     /// <returns>Null if there is nothing to wait for.</returns>
-    KeptKey? Load(IReadOnlyList<KeyPart> parts, int bytesMax, Action arrived) => null;
+    KeptKey? Load(IReadOnlyList<KeyPart> parts, int bytesMax, Action arrived);
 
     /// <summary>Raises the applied vectors of partitions whose live records are those of a peer, or have been joined with
     /// all of them.</summary>

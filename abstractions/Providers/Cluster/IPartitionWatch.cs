@@ -8,13 +8,3 @@ public interface IPartitionWatch : IDisposable
     /// <summary>Whether such a thing has come and was not compared since.</summary>
     bool IsDisturbed { get; }
 }
-
-/// <summary>Stands where a store does not look: something may always have come.</summary>
-internal sealed class UnwatchedPartition : IPartitionWatch
-{
-    public bool IsDisturbed => true;
-
-    public void Dispose()
-    {
-    }
-}

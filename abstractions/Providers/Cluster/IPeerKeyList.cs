@@ -12,15 +12,3 @@ public interface IPeerKeyList : IDisposable
     /// <param name="bytesMax">About how long a chunk is at most.</param>
     IEnumerable<ReadOnlyMemory<byte>> ReadDiffering(byte[] buckets, int bytesMax);
 }
-
-/// <summary>The list for a store that has no implementation of its own.</summary>
-internal sealed class InMemoryKeyList(IPartitionStore store, ushort partition) : IPeerKeyList
-{
-    private readonly List<KeyDigest> _keys = [];
-
-    public void Add(IReadOnlyList<KeyDigest> keys) => _keys.AddRange(keys);
-
-    public IEnumerable<ReadOnlyMemory<byte>> ReadDiffering(byte[] buckets, int bytesMax) => store.ReadDiffering(partition, buckets, _keys, bytesMax);
-
-    public void Dispose() => _keys.Clear();
-}

@@ -19,18 +19,3 @@ public interface IPendingBatch : IDisposable
     /// </summary>
     ApplyOutcome Complete();
 }
-
-/// <summary>The batch of a target that only implements <see cref="IStreamTarget.Apply"/>.</summary>
-internal sealed class BlockingBatch(Func<ApplyOutcome> apply) : IPendingBatch
-{
-    public bool TryApplyInline() => true;
-
-    public bool ApplySome() => true;
-
-    public ApplyOutcome Complete() => apply();
-
-    public void Dispose()
-    {
-        // Nothing is held.
-    }
-}

@@ -1,20 +1,13 @@
 namespace Marekvs.Abstractions.Cluster;
 
 /// <summary>
-/// The record kinds this node knows. A kind may be written once every node of the cluster knows it; from then on it is
+/// The record kinds of this node's modules. A kind may be written once every node of the cluster knows it; from then on it is
 /// in use for good, and a node that does not know it exchanges no data with this one.
 /// </summary>
 public interface IRecordKinds
 {
-    /// <summary>The first tag that modules can use; before it are forms of the keyspace itself.</summary>
-    const byte FirstTagOfModules = 32;
-
     /// <summary>All of them, by their tags.</summary>
     IReadOnlyList<KnownRecordKind> Known { get; }
-
-    /// <summary>What <see cref="IReplica.RecordFingerprint"/> is once all that the modules brought are in use but for
-    /// those that are <see cref="KnownRecordKind.IsLater"/>, and nothing else.</summary>
-    ulong FingerprintOfAll { get; }
 
     /// <summary>Takes kinds into use, and remembers it on disk.</summary>
     /// <param name="tags">Their tags.</param>
@@ -31,8 +24,4 @@ public interface IRecordKinds
 /// <param name="Name">Its name.</param>
 /// <param name="Hash">Tells kinds of one tag apart that differ in their type, name, order or merge.</param>
 /// <param name="IsInUse">Whether it may be written.</param>
-public readonly record struct KnownRecordKind(byte Tag, string Name, ushort Hash, bool IsInUse)
-{
-    /// <summary>Whether it came with a later version than the first, whose nodes lack it whatever their modules.</summary>
-    public bool IsLater { get; init; }
-}
+public readonly record struct KnownRecordKind(byte Tag, string Name, ushort Hash, bool IsInUse);

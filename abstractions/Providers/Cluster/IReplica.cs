@@ -11,12 +11,11 @@ public interface IReplica
     /// <summary>Tells this node's journal from every other, also from one it had before.</summary>
     Guid JournalIdentity { get; }
 
-    /// <summary>A hash of the record kinds in use. A node that knows no <see cref="Kinds"/> merges with nodes of the same
-    /// one only.</summary>
+    /// <summary>A hash of the record kinds in use.</summary>
     ulong RecordFingerprint { get; }
 
-    /// <summary>The record kinds this node knows; null where it only tells their hash.</summary>
-    IRecordKinds? Kinds => null;
+    /// <summary>The record kinds this node knows.</summary>
+    IRecordKinds Kinds { get; }
 
     /// <summary>What this node has applied, without a gap, in every partition.</summary>
     VersionVector Applied { get; }
@@ -25,25 +24,25 @@ public interface IReplica
     Stamp LatestAcceptable { get; }
 
     /// <summary>Deadlines up to here have passed by this node's clock, which may be behind its stamps.</summary>
-    Stamp ExpiredThrough => Stamp.Latest;
+    Stamp ExpiredThrough { get; }
 
     /// <summary>Sees to it that the journal is synced up to a position, and does not wait for that.</summary>
     /// <param name="position">The position.</param>
     /// <returns>Whether it is by now, or this node is set not to sync.</returns>
-    bool TrySync(long position) => true;
+    bool TrySync(long position);
 
     /// <summary>Whether what peers sent has outgrown the bound of memory, and a checkpoint has yet to make room. More is taken in,
     /// but should not be asked for.</summary>
-    bool AwaitsStore => false;
+    bool AwaitsStore { get; }
 
     /// <summary>How the node came to its data.</summary>
     ReplicaStart Start { get; }
 
     /// <summary>Up to when the data that the node started with has its own writes.</summary>
-    Stamp ClosedAtStart => Applied[Origin];
+    Stamp ClosedAtStart { get; }
 
     /// <summary>False while its journal refuses writes, as on a full disk.</summary>
-    bool IsWritable => true;
+    bool IsWritable { get; }
 
     /// <summary>What it sends.</summary>
     IJournalSource Journal { get; }
@@ -55,16 +54,16 @@ public interface IReplica
     IPartitionStore Partitions { get; }
 
     /// <summary>Fills it faster than comparisons do; null where its store cannot.</summary>
-    IBulkLoader? Loader => null;
+    IBulkLoader? Loader { get; }
 
     /// <summary>What it copies, key by key, from peers and lets them copy.</summary>
     IKeyCopies Copies { get; }
 
     /// <summary>Its recent writes, for consistent reads in a sharded cluster.</summary>
-    IWriteHistory History => throw new NotSupportedException("This replica keeps no write history.");
+    IWriteHistory History { get; }
 
     /// <summary>Its input to eviction; null if it never evicts.</summary>
-    IKeyUsage? Usage => null;
+    IKeyUsage? Usage { get; }
 
     /// <summary>Which partitions it keeps.</summary>
     IPartitionHoldings Holdings { get; }
@@ -80,24 +79,18 @@ public interface IReplica
     /// <param name="incarnation">The incarnation.</param>
     /// <param name="isComplete">Whether all that was ever written under the number given up is here.</param>
     /// <returns>False if the partitions cannot be locked now; nothing has changed then.</returns>
-    bool TryStartIncarnation(ushort incarnation, bool isComplete)
-    {
-        TakeIncarnation(incarnation, isComplete);
-        return true;
-    }
+    bool TryStartIncarnation(ushort incarnation, bool isComplete);
 
     /// <summary>Whether the checkpoint that records a new incarnation is still running.</summary>
-    bool IsSavingIncarnation => false;
+    bool IsSavingIncarnation { get; }
 
     /// <summary>Keeps other threads from applying peers' writes until this thread calls <see cref="ResumeApplies"/>. Pauses may nest.
     /// </summary>
     /// <returns>False if that would wait for the disk; nothing is paused then.</returns>
-    bool TryPauseApplies() => true;
+    bool TryPauseApplies();
 
     /// <summary>Ends a pause that <see cref="TryPauseApplies"/> began.</summary>
-    void ResumeApplies()
-    {
-    }
+    void ResumeApplies();
 
     /// <summary>The digest bucket sums of a partition.</summary>
     /// <param name="partition">0 to 4095.</param>
@@ -108,7 +101,7 @@ public interface IReplica
     /// <param name="query">One with a <see cref="KeyQuery.Module"/>.</param>
     /// <param name="cancellation">Gives up.</param>
     /// <returns>Null if another replica has to answer. It does not fail.</returns>
-    Task<KeyListing?> AnswerAsync(KeyQuery query, CancellationToken cancellation) => Task.FromResult<KeyListing?>(null);
+    Task<KeyListing?> AnswerAsync(KeyQuery query, CancellationToken cancellation);
 }
 
 /// <summary>How a node came to its data.</summary>

@@ -17,7 +17,7 @@ public interface IStreamTarget
     /// <summary>The position in another node's journal behind which an entry was left to repair, and is still missing.
     /// <see cref="long.MaxValue"/> if there is none.</summary>
     /// <param name="node">The other node.</param>
-    long CompleteThrough(ushort node) => long.MaxValue;
+    long CompleteThrough(ushort node);
 
     /// <summary>A stream begins.</summary>
     /// <param name="origin">The origin the node writes under.</param>
@@ -45,14 +45,11 @@ public interface IStreamTarget
     /// <param name="origin">The origin the node writes under.</param>
     /// <param name="range">Where they stand in its journal.</param>
     /// <param name="entries">The entries; they must not change until the result is disposed.</param>
-    IPendingBatch Receive(Origin origin, JournalRange range, ReadOnlyMemory<byte> entries) =>
-        new BlockingBatch(() => Apply(origin, range, entries.Span));
+    IPendingBatch Receive(Origin origin, JournalRange range, ReadOnlyMemory<byte> entries);
 
     /// <summary>Passes the entries that unfinished batches have skipped to the callback of <see cref="IKeyCopies.ReportOvertaken"/>, on
     /// this thread. Completing a batch does that too.</summary>
-    void ReportSkipped()
-    {
-    }
+    void ReportSkipped();
 }
 
 /// <summary>What a stream brings of a journal.</summary>

@@ -113,7 +113,7 @@ internal sealed class MapExchange : IDisposable
                     select TellAsync(peer, map, MapState.Empty)).ConfigureAwait(false);
                 if (areAlike.Contains(false) && !_hasEnded)
                 {
-                    // One that is busy, or of an earlier version.
+                    // A peer is busy.
                     _again ??= _time.CreateTimer(
                         _ => Compare(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
                     _again.Change(AgainAfter, Timeout.InfiniteTimeSpan);

@@ -13,8 +13,8 @@ namespace Marekvs.Cluster.Coordination;
 /// </code>
 /// Values are little-endian; databases beyond the end stand for the space of their number.
 /// </summary>
-/// <remarks>Earlier versions know "spaces" alone. Every swap writes its outcome there and under "logged"; where the two
-/// differ, such a version has swapped last, and what it says holds.</remarks>
+/// <remarks>"spaces" and "logged" are only read from old data. If they differ, "spaces" was written without a log entry, and is
+/// the current outcome.</remarks>
 /// <param name="entries">The map.</param>
 /// <param name="databases">How many there are on this node.</param>
 internal sealed class SwapLog(IReadOnlyDictionary<byte[], byte[]> entries, int databases)
@@ -48,6 +48,7 @@ internal sealed class SwapLog(IReadOnlyDictionary<byte[], byte[]> entries, int d
         if (Unlogged is { } unlogged)
         {
             changes[KeyOf(++last, node: 0)] = [Outcome, .. unlogged];
+            changes[SpacesKey] = null;
         }
 
         if (_keys.Length >= 2 * Limits.SwapsKept)
@@ -57,10 +58,7 @@ internal sealed class SwapLog(IReadOnlyDictionary<byte[], byte[]> entries, int d
             changes[old[^1]] = [Outcome, .. Write(Replay(old.Select(key => entries[key])))];
         }
 
-        int[] spaces = Spaces;
-        (spaces[first], spaces[second]) = (spaces[second], spaces[first]);
         changes[KeyOf(Math.Max(now, last + 1), node)] = [Swap, .. Write([first, second])];
-        changes[SpacesKey] = changes[LoggedKey] = Write(spaces);
         return changes;
     }
 

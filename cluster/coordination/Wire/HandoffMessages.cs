@@ -27,7 +27,7 @@ internal enum HandoffAnswer
 
     Yes,
 
-    /// <summary>The peer is connected, but its version or settings lack the request.</summary>
+    /// <summary>The peer is connected, but its settings rule out the request.</summary>
     Unsupported,
 }
 
@@ -36,7 +36,7 @@ internal enum HandoffAnswer
 internal readonly record struct HandoffReply(HandoffAnswer Answer, ushort? Coordinator = null);
 
 /// <summary>
-/// Encodes the handoff protocol as <see cref="PeerQuestion"/>s. Protocol version 7 has all but <c>@cross</c>.
+/// Encodes the handoff protocol as <see cref="PeerQuestion"/>s.
 /// <code>
 /// probe   @lead can                                     -> 1
 /// adopt   @lead agree                                   -> 1

@@ -8,8 +8,7 @@ namespace Marekvs.Cluster.Coordination;
 /// <summary>
 /// How commands of a pipeline travel to their owner together, and their replies back: <code>
 /// "@pipeline" { partition u16, the command as <see cref="RoutedArguments"/> } -> { written i64 | length u32 | reply }
-/// </code> There are replies to the first commands, and the others have not run. A node of an earlier version takes the
-/// whole for a question that it does not know, and runs none.
+/// </code> There are replies to the first commands, and the others have not run.
 /// </summary>
 internal static class PipelineFormat
 {

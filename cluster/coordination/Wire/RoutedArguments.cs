@@ -13,8 +13,8 @@ namespace Marekvs.Cluster.Coordination;
 /// commands u32 x { arguments u32 x { length u32 | bytes } } | { digest u64 | name length u32 | name } of watched keys
 /// </code>
 /// What else the other node has to know stands first, each as a command of two words: <c>@db</c> with the number of the
-/// database, unless it is 0, and <c>@as</c> with the rules of a user that bind what a script runs. Protocol version 8 adds
-/// <c>@to-replica</c> and <c>@to-cross</c>; older nodes refuse such calls.
+/// database, unless it is 0, and <c>@as</c> with the rules of a user that bind what a script runs.
+/// <c>@to-replica</c> and <c>@to-cross</c> name the role that the receiver must have.
 /// </summary>
 internal static class RoutedArguments
 {

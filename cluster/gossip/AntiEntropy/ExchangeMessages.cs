@@ -107,8 +107,8 @@ internal sealed record VerdictMessage(
     }
 }
 
-/// <summary><c>kind u8 | round u32 | partition u16 | has removals u8 | applied vector | 256 x sum u64</c>. A trailing byte 1, which
-/// earlier versions ignore, is <see cref="HasUncoveredWrites"/>.</summary>
+/// <summary><c>kind u8 | round u32 | partition u16 | has removals u8 | applied vector | 256 x sum u64</c>. A trailing byte 1
+/// is <see cref="HasUncoveredWrites"/>.</summary>
 /// <param name="Round">The round it belongs to.</param>
 /// <param name="Partition">The partition.</param>
 /// <param name="HasRemovals">Whether the first records will tell of removals that neither vector nor sums tell.</param>

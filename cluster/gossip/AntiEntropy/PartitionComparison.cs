@@ -62,9 +62,6 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
     /// <summary>Runs the joins. By default the calling thread does.</summary>
     public ApplyQueue Applies { get; init; } = new(replica);
 
-    /// <summary>Whether the peer takes a long key list in pages.</summary>
-    public bool PagesKeyLists { get; set; }
-
     /// <summary>Chunks joined since the start.</summary>
     public long Joined { get; private set; }
 
@@ -535,7 +532,7 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
         return new KeyListPages(
             new KeysMessage(buckets.Round, buckets.Partition, differing, Keys: []),
             () => needsKeys ? _partitions.EnumerateKeys(buckets.Partition, differing) : [],
-            PagesKeyLists ? options.KeyPageBytes : long.MaxValue);
+            options.KeyPageBytes);
     }
 
     /// <summary>A partition that is written all the time differs by what is on its way. Where it has no hole, streams get

@@ -30,6 +30,6 @@ internal sealed record Affiliation(AffiliationStage Stage, ClusterId Id)
     /// <summary>Whether <see cref="Id"/> is final.</summary>
     public bool IsDecided => Stage is AffiliationStage.Bootstrapping or AffiliationStage.Member;
 
-    /// <summary>Stands for a node or a data directory of a version without cluster IDs.</summary>
+    /// <summary>The affiliation of a data directory of format 1 or 2, which has no cluster ID.</summary>
     public static Affiliation Legacy(string clusterName) => new(AffiliationStage.Member, ClusterId.Legacy(clusterName));
 }

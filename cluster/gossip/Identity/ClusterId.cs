@@ -12,8 +12,8 @@ internal readonly record struct ClusterId(ulong Lineage, ulong Timeline)
     /// <summary>Both parts travel in gossip counters, which have 62 bits.</summary>
     private const ulong PartMax = (1UL << 62) - 1;
 
-    /// <summary>The ID of a cluster that was founded before there were IDs. Every node derives it by itself, so a rolling
-    /// upgrade cannot split the cluster, and nodes of earlier versions count as having it.</summary>
+    /// <summary>The ID of a cluster that was founded before there were IDs. Every node derives it by itself,
+    /// so that the upgraded nodes form one cluster again.</summary>
     public static ClusterId Legacy(string clusterName) => new(PartOf(clusterName), 0);
 
     /// <summary>A lineage or timeline, never 0, from random bits.</summary>

@@ -17,11 +17,12 @@ internal sealed class Admission
     private readonly SeedAnswers _seeds;
     private readonly FounderElection _election;
     private readonly ClusterConflicts _conflicts;
+    private readonly ProtocolConflicts _protocols;
     private long _logAt;
 
-    public Admission(MembershipOptions options, ClusterIdentity identity, MemberMap map, ILogger logger, long now)
+    public Admission(MembershipOptions options, ClusterIdentity identity, MemberMap map, ProtocolConflicts protocols, ILogger logger, long now)
     {
-        (_options, _identity, _map, _logger) = (options, identity, map, logger);
+        (_options, _identity, _map, _protocols, _logger) = (options, identity, map, protocols, logger);
         _seeds = new SeedAnswers(options.Seeds, options.Resolve);
         _election = new FounderElection(identity, map, _seeds);
         _conflicts = new ClusterConflicts(identity, map, logger);
@@ -63,7 +64,7 @@ internal sealed class Admission
     /// <param name="now">Milliseconds.</param>
     public bool TryAccept(PeerAddress from, GossipBody body, bool remembersPeers, long now)
     {
-        Affiliation theirs = body.Affiliation ?? Affiliation.Legacy(_options.ClusterName);
+        Affiliation theirs = body.Affiliation;
         if (!_identity.Accepts(theirs))
         {
             _conflicts.Note(from, theirs.Id, isMissedThere: !remembersPeers && body.ListsPeer(_map.Self.Number), now);
@@ -85,7 +86,7 @@ internal sealed class Admission
     public bool TryFound(bool hasListened, long now)
     {
         bool isLabelledRestore = Own.Stage == AffiliationStage.Restored && _identity.RequiredTimeline is not null;
-        if (isLabelledRestore || (!Own.IsDecided && hasListened && _election.IsWon && !_conflicts.IsRecent(now)))
+        if (isLabelledRestore || (!Own.IsDecided && hasListened && _election.IsWon && !_conflicts.IsRecent(now) && !_protocols.HasSeenPeer))
         {
             _identity.Found(_options.Nonce);
             return Own.IsDecided;
@@ -94,7 +95,9 @@ internal sealed class Admission
         if (!IsAdmitted && now >= _logAt)
         {
             _logAt = now + LogEvery;
-            _logger.LogWarning("This node does not serve yet: {Reason}", _election.DescribeWait());
+            _logger.LogWarning("This node does not serve yet: {Reason}", _protocols.HasSeenPeer
+                ? "a node with another peer protocol has answered, so this one waits for that cluster. If it is gone for good, restart this node"
+                : _election.DescribeWait());
         }
 
         return false;

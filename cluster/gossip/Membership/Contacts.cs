@@ -15,6 +15,9 @@ internal sealed class Contacts(
     private const int LivePerRound = 3;
     private const int WhenAlone = 8;
 
+    /// <summary>The seeds and the peers from before the start.</summary>
+    public IEnumerable<PeerAddress> Initial => seeds.Union(remembered);
+
     /// <summary>Chooses.</summary>
     /// <param name="live">Live nodes.</param>
     /// <param name="down">Nodes that are down.</param>

@@ -7,34 +7,31 @@ namespace Marekvs.Cluster.Gossip.Membership;
 /// <summary>
 /// The body of SYN, SYN-ACK and ACK.
 /// <code>
-/// body   = isWhole u8 | n varint, n x line | m varint, m x delta
+/// body   = stage u8 | lineage varint | timeline varint | isWhole u8 | n varint, n x line | m varint, m x delta
 /// line   = number u16 | generation varint | heartbeat varint | version varint
 /// delta  = number u16 | generation varint | after varint | version varint | collected varint | k varint, k x entry
 /// entry  = key u16 | version varint | 0 (taken back), or length + 1 varint, bytes
 /// </code>
 /// A digest that is not whole leaves nodes out for want of room: of those it says nothing.
-/// <para>The first line carries the sender's <see cref="Affiliation"/>: its number, then stage, lineage and timeline in place of the
-/// three counters. Earlier versions take that for a long-gone generation of the sender, and ignore it.</para>
 /// </summary>
 internal static class GossipCodec
 {
     /// <summary>Bytes a body takes beside its lines and deltas, at most.</summary>
     public const int FrameBytes = 1 + 5 + 5 + AffiliationBytes;
 
-    private const int AffiliationBytes = 2 + 1 + 9 + 9;
+    private const int AffiliationBytes = 1 + 9 + 9;
     private const int EntriesMax = 64;
 
     /// <summary>Leaves room to be raised for ever.</summary>
     private const ulong NumberMax = 1UL << 62;
 
-    /// <summary>The first line of every digest.</summary>
-    public static DigestLine LineOf(ushort sender, Affiliation affiliation) =>
-        new(sender, (ulong)affiliation.Stage, affiliation.Id.Lineage, affiliation.Id.Timeline);
-
     /// <summary>Writes a body.</summary>
-    public static void Write(
-        RecordWriter writer, bool isWhole, IReadOnlyList<DigestLine> digest, IReadOnlyList<MemberDelta> deltas)
+    public static void Write(RecordWriter writer, GossipBody body)
     {
+        (Affiliation sender, bool isWhole, IReadOnlyList<DigestLine> digest, IReadOnlyList<MemberDelta> deltas) = body;
+        writer.WriteByte((byte)sender.Stage);
+        writer.WriteVarint(sender.Id.Lineage);
+        writer.WriteVarint(sender.Id.Timeline);
         writer.WriteByte(isWhole ? (byte)1 : (byte)0);
         writer.WriteLength(digest.Count);
         foreach (DigestLine line in digest)
@@ -54,6 +51,8 @@ internal static class GossipCodec
     public static GossipBody Read(ReadOnlySpan<byte> body)
     {
         var reader = new RecordReader(body);
+        var sender = new Affiliation((AffiliationStage)reader.ReadByte(), new ClusterId(ReadNumber(ref reader), ReadNumber(ref reader)));
+        Check(Enum.IsDefined(sender.Stage), "invalid affiliation stage");
         byte flag = reader.ReadByte();
         Check(flag <= 1, "invalid digest flag");
         var digest = new DigestLine[ReadCount(ref reader, Limits.Partitions)];
@@ -70,7 +69,7 @@ internal static class GossipCodec
         }
 
         Check(reader.Remaining == 0, "trailing bytes");
-        return new GossipBody(flag == 1, digest, deltas);
+        return new GossipBody(sender, flag == 1, digest, deltas);
     }
 
     /// <summary>Bytes a line takes.</summary>
@@ -168,17 +167,13 @@ internal static class GossipCodec
 }
 
 /// <summary>The body of SYN, SYN-ACK or ACK.</summary>
+/// <param name="Affiliation">The cluster that its sender belongs to.</param>
 /// <param name="IsWhole">Whether the digest names every node its sender knows.</param>
 /// <param name="Digest">What its sender knows of whom.</param>
 /// <param name="Deltas">What its sender thinks the receiver lacks.</param>
 internal sealed record GossipBody(
-    bool IsWhole, IReadOnlyList<DigestLine> Digest, IReadOnlyList<MemberDelta> Deltas)
+    Affiliation Affiliation, bool IsWhole, IReadOnlyList<DigestLine> Digest, IReadOnlyList<MemberDelta> Deltas)
 {
-    /// <summary>The sender's affiliation; null from a version without cluster IDs.</summary>
-    public Affiliation? Affiliation => Digest is [{ Generation: > 0 and <= (ulong)AffiliationStage.Member } first, ..]
-        ? new Affiliation((AffiliationStage)first.Generation, new ClusterId(first.Heartbeat, first.Version))
-        : null;
-
-    /// <summary>Whether the sender, whose lines come first, knows a peer with a number.</summary>
+    /// <summary>Whether the sender, whose line comes first, knows a peer with a number.</summary>
     public bool ListsPeer(ushort number) => Digest.Any(line => line.Number == number) && Digest[0].Number != number;
 }

@@ -11,7 +11,8 @@ internal sealed class GossipTally(ILogger logger)
 
     private static readonly (DatagramRefusal Refusal, string Name, string Meaning)[] Reasons =
     [
-        (DatagramRefusal.Foreign, "foreign", "of another protocol or version"),
+        (DatagramRefusal.Foreign, "foreign", "that are not Marekvs gossip"),
+        (DatagramRefusal.OtherProtocol, "other_protocol", "of another peer protocol"),
         (DatagramRefusal.OtherCluster, "other_cluster", "of a cluster with another name"),
         (DatagramRefusal.OtherId, "other_id", "of a cluster with another ID"),
         (DatagramRefusal.Unproven, "unproven", "without the correct cluster secret"),

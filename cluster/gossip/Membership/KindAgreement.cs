@@ -4,12 +4,12 @@ using Marekvs.Abstractions.Cluster;
 namespace Marekvs.Cluster.Gossip.Membership;
 
 /// <summary>
-/// Lets nodes of different versions and with different modules stay in one cluster: a record kind is written once all
+/// Lets nodes with different modules stay in one cluster: a record kind is written once all
 /// members know it, those that are down included. From then on a node that does not know it is left out.
 /// </summary>
 internal static class KindAgreement
 {
-    /// <summary>A node also leaves when it is restarted, perhaps with the same version. So it counts for this long afterwards.</summary>
+    /// <summary>A node also leaves when it is restarted, perhaps with the same modules. So it counts for this long afterwards.</summary>
     public const long RestartMilliseconds = 600_000;
 
     /// <summary>Whether this node may exchange data with a member: each knows what the other one uses, and nobody else
@@ -23,11 +23,7 @@ internal static class KindAgreement
             return true;
         }
 
-        if (map.Self.Kinds is not { } own || other.Kinds is not { } theirs)
-        {
-            return other.Fingerprint == map.Self.Fingerprint;
-        }
-
+        (MemberKinds own, MemberKinds theirs) = (map.Self.Kinds, other.Kinds);
         return own.Used.All(kind => theirs.Knows(kind.Key, kind.Value)) &&
             theirs.Used.All(kind => own.Uses(kind.Key)
                 ? own.Knows(kind.Key, kind.Value)
@@ -46,14 +42,6 @@ internal static class KindAgreement
         if (held.Length == 0 || !isSettled)
         {
             return;
-        }
-
-        // Nodes of the first version use all that they know. Who comes to them with the same modules does so too.
-        if (Others(map).Any(m => m.Kinds is null && m.Fingerprint == kinds.FingerprintOfAll))
-        {
-            kinds.Use(
-                [.. held.Where(kind => kind is { Tag: >= IRecordKinds.FirstTagOfModules, IsLater: false }).Select(kind => kind.Tag)]);
-            held = [.. kinds.Known.Where(kind => !kind.IsInUse)];
         }
 
         List<byte> agreed = [];
@@ -79,14 +67,14 @@ internal static class KindAgreement
     }
 
     private static MemberRecord? WhoLacks(MemberMap map, byte tag, ushort hash) =>
-        Others(map).FirstOrDefault(member => member.Kinds?.Knows(tag, hash) != true);
+        Others(map).FirstOrDefault(member => !member.Kinds.Knows(tag, hash));
 
     /// <summary>Nobody, once another member uses the kind: it is too late then.</summary>
     private static MemberRecord? WhoMayReturnWithout(MemberMap map, KnownRecordKind kind, Func<ushort, long> silenceOf) =>
-        Others(map).Any(member => member.Kinds?.Uses(kind.Tag) == true)
+        Others(map).Any(member => member.Kinds.Uses(kind.Tag))
             ? null
             : map.Records.FirstOrDefault(member => member != map.Self &&
-                member.Kinds?.Knows(kind.Tag, kind.Hash) != true && silenceOf(member.Number) < RestartMilliseconds);
+                !member.Kinds.Knows(kind.Tag, kind.Hash) && silenceOf(member.Number) < RestartMilliseconds);
 
     private static IEnumerable<MemberRecord> Others(MemberMap map) =>
         map.Records.Where(record => record != map.Self && record.State != MemberState.Left);

@@ -24,12 +24,7 @@ internal enum MemberKey : ushort
     /// <summary>Hash of the record kinds it uses, 8 bytes.</summary>
     Fingerprint = 7,
 
-    /// <summary>One byte, 1: the node keeps everything and knows of <see cref="Placement.LeadBlocks"/>. The first
-    /// owners are placed so once all nodes say it.</summary>
-    Gathers = 8,
-
-    /// <summary>The record kinds it knows and uses: see <see cref="MemberKinds"/>. Nodes that do not say it know those
-    /// that they use.</summary>
+    /// <summary>The record kinds it knows and uses: see <see cref="MemberKinds"/>.</summary>
     Kinds = 9,
 
     /// <summary>One byte of <see cref="Abstractions.Cluster.Keeping"/>.</summary>
@@ -38,10 +33,10 @@ internal enum MemberKey : ushort
     /// <summary>One byte of <see cref="Membership.Candidacy"/>, until the node has founded the cluster or received its data.</summary>
     Candidacy = 11,
 
-    /// <summary>A <see cref="RegionClaim"/>; absent only in versions without regions.</summary>
+    /// <summary>A <see cref="RegionClaim"/>.</summary>
     Region = 12,
 
-    /// <summary>A list of <see cref="Removal"/>, possibly empty; absent only in versions that cannot remove nodes.</summary>
+    /// <summary>A list of <see cref="Removal"/>, possibly empty.</summary>
     Removals = 13,
 
     /// <summary>From here on keys are free for what else nodes tell each other.</summary>

@@ -4,9 +4,9 @@ using Marekvs.Abstractions.Crdt;
 namespace Marekvs.Cluster.Gossip.Membership;
 
 /// <summary>
-/// What a node says of record kinds. Nodes of the first version pass it on and do not read it.
+/// What a node says of record kinds.
 /// <code>
-/// kinds = n u8 | n x (tag u8 | hash u16, whose lowest bit tells whether the kind is in use) | what later versions add
+/// kinds = n u8 | n x (tag u8 | hash u16, whose lowest bit tells whether the kind is in use)
 /// </code>
 /// </summary>
 internal sealed class MemberKinds
@@ -16,6 +16,8 @@ internal sealed class MemberKinds
     private readonly Dictionary<byte, ushort> _kinds;
 
     private MemberKinds(Dictionary<byte, ushort> kinds) => _kinds = kinds;
+
+    public static MemberKinds None { get; } = new([]);
 
     /// <summary>The kinds it may write.</summary>
     public IEnumerable<KeyValuePair<byte, ushort>> Used => _kinds.Where(kind => (kind.Value & InUse) != 0);

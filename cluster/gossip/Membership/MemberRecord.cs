@@ -23,7 +23,7 @@ internal sealed class MemberRecord(ushort number, ulong generation)
 
     private readonly SortedList<MemberKey, MemberEntry> _entries = [];
     private byte[]? _kindsRead;
-    private MemberKinds? _kinds;
+    private MemberKinds _kinds = MemberKinds.None;
 
     public ushort Number { get; } = number;
 
@@ -44,8 +44,7 @@ internal sealed class MemberRecord(ushort number, ulong generation)
 
     public string Zone => Text(MemberKey.Zone);
 
-    /// <summary>Null for a version without regions.</summary>
-    public RegionClaim? Region => RegionClaim.Parse(Read(MemberKey.Region));
+    public RegionClaim Region => RegionClaim.Parse(Read(MemberKey.Region));
 
     public ushort GossipPort => Port(0);
 
@@ -65,15 +64,15 @@ internal sealed class MemberRecord(ushort number, ulong generation)
         ? BinaryPrimitives.ReadUInt64LittleEndian(hash)
         : 0;
 
-    /// <summary>What it says of record kinds; null of a node that only tells their hash.</summary>
-    public MemberKinds? Kinds
+    /// <summary>What it says of record kinds.</summary>
+    public MemberKinds Kinds
     {
         get
         {
             if (!ReferenceEquals(Read(MemberKey.Kinds), _kindsRead))
             {
                 _kindsRead = Read(MemberKey.Kinds);
-                _kinds = _kindsRead is null ? null : MemberKinds.Parse(_kindsRead);
+                _kinds = MemberKinds.Parse(_kindsRead) ?? MemberKinds.None;
             }
 
             return _kinds;
@@ -81,9 +80,8 @@ internal sealed class MemberRecord(ushort number, ulong generation)
     }
 
     /// <summary>Whether it can have its first owners in blocks.</summary>
-    public bool Gathers => Read(MemberKey.Gathers) is [1];
+    public bool Gathers => Keeps != Keeping.Part;
 
-    /// <summary>What a later version says that this one does not know counts as everything.</summary>
     public Keeping Keeps => Read(MemberKey.Keeps) is [<= (byte)Keeping.Part and byte keeps] ? (Keeping)keeps : Keeping.All;
 
     /// <summary>Null for an established member: one that has founded the cluster or received its data.</summary>

@@ -43,6 +43,7 @@ internal sealed class MembershipProtocol
     private readonly ViewBuilder _views;
     private readonly IncompatibilityLog _incompatibilities;
     private readonly NumberClaims _claims;
+    private readonly ProtocolConflicts _protocols;
     private readonly Admission _admission;
     private readonly RecordWriter _writer = new(DatagramSeal.DatagramBytesMax);
     private readonly OwnGenerations _ownGenerations = new();
@@ -83,7 +84,8 @@ internal sealed class MembershipProtocol
         _incompatibilities = new IncompatibilityLog(logger);
         _views = new ViewBuilder(options.ClusterName, options.Replicas, _regions, _removed);
         _claims = new NumberClaims(options.Number, new ProcessAge((ulong)now, options.Nonce));
-        _admission = new Admission(options, identity, _map, logger, now);
+        _protocols = new ProtocolConflicts(logger);
+        _admission = new Admission(options, identity, _map, _protocols, logger, now);
         Tally = new GossipTally(logger);
         PublishCandidacy(now);
         View = _views.Build(_map, _liveness, _unmet, now);
@@ -98,7 +100,11 @@ internal sealed class MembershipProtocol
     public MemberRecord Self => _map.Self;
 
     /// <summary>Why this node must not serve, or null.</summary>
-    public string? Refusal => _removed.Refusal ?? _claims.Refusal ?? _admission.RefusalAt(_lastTick);
+    public string? Refusal => _removed.Refusal ?? _claims.Refusal ?? _admission.RefusalAt(_lastTick) ??
+        (SeeksCluster ? _protocols.RunningPeerAt(_lastTick) : null);
+
+    /// <summary>Whether a node with another peer protocol was refused in the last seconds.</summary>
+    public bool HasProtocolConflict => _protocols.HasNoticeAt(_lastTick);
 
     /// <summary>What to write down for the next life.</summary>
     public PeerMemory Memory => new(
@@ -120,6 +126,10 @@ internal sealed class MembershipProtocol
 
     private int Room => _seal.BodyBytesMax - GossipCodec.FrameBytes;
 
+    /// <summary>Whether this node is joining and sees no serving member. Beside running peers of another protocol it must not start
+    /// to serve, since that would split the cluster. A stray node cannot stop members that serve, or nodes that join them.</summary>
+    private bool SeeksCluster => Self.State == MemberState.Joining && !View.Members.Any(member => member.State == MemberState.Active);
+
     private bool HasMetAll => _awaited.Count == 0 && _options.Memory.Peers.Count > 0 &&
         _map.Records.All(r => r == Self || r.State == MemberState.Left || _liveness.IsAlive(r.Number));
 
@@ -138,23 +148,20 @@ internal sealed class MembershipProtocol
     /// <summary>Takes record kinds into use that all members know, and tells which this node knows and uses.</summary>
     /// <param name="replica">This node.</param>
     /// <param name="now">The time.</param>
+    /// <exception cref="ClusterException">The kinds do not fit into this node's record. Their size is constant.</exception>
     public void AgreeOnKinds(IReplica replica, long now)
     {
-        if (replica.Kinds is { } kinds)
-        {
-            KindAgreement.Settle(_map, kinds, _unmet.Count == 0 ? (ushort)0 : _unmet.Min, IsSettled(now), node => now - _liveness.HeardAt(node));
-
-            // Without room for it this node only tells the hash, as those of the first version do.
-            byte[] known = MemberKinds.Encode(kinds.Known);
-            if (Self.HasRoomFor(MemberKey.Kinds, known))
-            {
-                Publish(MemberKey.Kinds, known, now);
-            }
-        }
-
+        KindAgreement.Settle(_map, replica.Kinds, _unmet.Count == 0 ? (ushort)0 : _unmet.Min, IsSettled(now), node => now - _liveness.HeardAt(node));
         byte[] fingerprint = new byte[sizeof(ulong)];
         BinaryPrimitives.WriteUInt64LittleEndian(fingerprint, replica.RecordFingerprint);
         Publish(MemberKey.Fingerprint, fingerprint, now);
+        byte[] known = MemberKinds.Encode(replica.Kinds.Known);
+        if (!Self.HasRoomFor(MemberKey.Kinds, known))
+        {
+            throw new ClusterException("The modules have more record kinds than gossip can announce: load fewer modules.");
+        }
+
+        Publish(MemberKey.Kinds, known, now);
     }
 
     /// <summary>This node takes back what it said.</summary>
@@ -235,6 +242,11 @@ internal sealed class MembershipProtocol
             TellState(outbox);
         }
 
+        foreach (PeerAddress peer in SeeksCluster ? _contacts.Initial : [])
+        {
+            Send(peer, _seal.SealInquiry(peer), outbox);
+        }
+
         foreach (PeerAddress peer in ChoosePeers())
         {
             SendSyn(peer, now, outbox);
@@ -256,6 +268,15 @@ internal sealed class MembershipProtocol
         if (refusal == DatagramRefusal.None)
         {
             refusal = TryRead(from, letter, now, outbox);
+        }
+        else if (refusal == DatagramRefusal.OtherProtocol)
+        {
+            _protocols.Note(from, letter, now);
+            if (letter is { IsAuthentic: true, IsBound: false } && SeeksCluster)
+            {
+                // A seed with an empty disk knows no other address to ask.
+                Send(from, _seal.SealInquiry(from), outbox);
+            }
         }
         else if (refusal == DatagramRefusal.Own && !IsAdmitted)
         {
@@ -315,6 +336,11 @@ internal sealed class MembershipProtocol
         switch (letter.Kind)
         {
             case var _ when _removed.IsSelfRemoved:
+                return DatagramRefusal.None;
+            case GossipKind.Inquiry:
+                Send(GossipKind.Protocol, from, [], outbox);
+                return DatagramRefusal.None;
+            case GossipKind.Protocol:
                 return DatagramRefusal.None;
             case GossipKind.Probe:
                 SendAge(GossipKind.Claim, from, outbox);
@@ -641,7 +667,7 @@ internal sealed class MembershipProtocol
         List<OutgoingDatagram> outbox)
     {
         _writer.Clear();
-        GossipCodec.Write(_writer, isWhole, [GossipCodec.LineOf(Self.Number, _admission.Own), .. digest], deltas);
+        GossipCodec.Write(_writer, new GossipBody(_admission.Own, isWhole, digest, deltas));
         Send(kind, to, _writer.Written, outbox);
     }
 
@@ -663,9 +689,11 @@ internal sealed class MembershipProtocol
         Send(kind, to, body, outbox);
     }
 
-    private void Send(GossipKind kind, PeerAddress to, ReadOnlySpan<byte> body, List<OutgoingDatagram> outbox)
+    private void Send(GossipKind kind, PeerAddress to, ReadOnlySpan<byte> body, List<OutgoingDatagram> outbox) =>
+        Send(to, _seal.Seal(kind, to, body), outbox);
+
+    private void Send(PeerAddress to, byte[] datagram, List<OutgoingDatagram> outbox)
     {
-        byte[] datagram = _seal.Seal(kind, to, body);
         Tally.Sent(datagram.Length);
         outbox.Add(new OutgoingDatagram(to, datagram));
     }

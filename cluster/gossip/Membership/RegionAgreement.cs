@@ -12,16 +12,15 @@ internal readonly record struct RegionClaim(string Name, bool IsPending)
     /// <summary>The label of the unnamed region in metrics.</summary>
     public const string UnnamedLabel = "default";
 
-    public static RegionClaim? Parse(byte[]? bytes) =>
-        bytes is [byte pending, ..] ? new RegionClaim(Encoding.UTF8.GetString(bytes.AsSpan(1)), pending != 0) : null;
+    public static RegionClaim Parse(byte[]? bytes) =>
+        bytes is [byte pending, ..] ? new RegionClaim(Encoding.UTF8.GetString(bytes.AsSpan(1)), pending != 0) : new RegionClaim("", IsPending: false);
 
     public byte[] Encode() => [IsPending ? (byte)1 : (byte)0, .. Encoding.UTF8.GetBytes(Name)];
 }
 
 /// <summary>
-/// Decides which configured region names are in effect. None are while a member runs a version without regions, because all nodes
-/// must compute the same placement. The nodes of an unnamed cluster take their names together: otherwise the first one to
-/// restart would be a region by itself, and copy all data.
+/// Decides which configured region names are in effect. The nodes of an unnamed cluster take their names together:
+/// otherwise the first one to restart would be a region by itself, and copy all data.
 /// </summary>
 internal sealed class RegionAgreement
 {
@@ -44,13 +43,11 @@ internal sealed class RegionAgreement
     /// <summary>The region to remember across a restart.</summary>
     public string Committed => Own.IsPending ? "" : Own.Name;
 
-    private RegionClaim Own => _map.Self.Region ?? new RegionClaim("", IsPending: false);
+    private RegionClaim Own => _map.Self.Region;
 
     private IEnumerable<MemberRecord> Members => _map.Records.Where(record => record.State != MemberState.Left);
 
-    private MemberRecord? Outdated => Members.FirstOrDefault(record => record.Region is null);
-
-    private MemberRecord? Unnamed => Members.FirstOrDefault(record => record.Region is not { Name.Length: > 0 });
+    private MemberRecord? Unnamed => Members.FirstOrDefault(record => record.Region.Name.Length == 0);
 
     /// <summary>Unmet members may be unnamed, unless a node has already committed to this node's region.</summary>
     private bool AreAllNamed => Unnamed is null &&
@@ -59,8 +56,8 @@ internal sealed class RegionAgreement
     /// <summary>The region in effect for each record of the map, in order.</summary>
     public IEnumerable<string> Resolve()
     {
-        (bool isSupported, bool areAllNamed) = (Outdated is null, AreAllNamed);
-        return _map.Records.Select(record => isSupported && record.Region is { } claim && (areAllNamed || !claim.IsPending) ? claim.Name : "");
+        bool areAllNamed = AreAllNamed;
+        return _map.Records.Select(record => areAllNamed || !record.Region.IsPending ? record.Region.Name : "");
     }
 
     /// <summary>Commits a pending name when possible, and logs why this node's name is not in effect.</summary>
@@ -71,9 +68,7 @@ internal sealed class RegionAgreement
             _map.Self.Set(MemberKey.Region, (Own with { IsPending = false }).Encode());
         }
 
-        string? obstacle = Own.Name.Length == 0 ? null
-            : Outdated is { } outdated ? $"node {outdated.Number} runs a version without regions, so all nodes form one region"
-            : !Own.IsPending ? null
+        string? obstacle = !Own.IsPending ? null
             : Unnamed is { } unnamed ? $"node {unnamed.Number} has no MAREKVS_REGION yet, so this node stays in the unnamed region"
             : "some members have not been seen since the start, so this node stays in the unnamed region";
         if (obstacle == _loggedObstacle)

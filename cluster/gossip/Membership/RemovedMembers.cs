@@ -100,12 +100,6 @@ internal sealed class RemovedMembers
             return $"ERR node {node} is alive, or was a moment ago: drain and stop it first";
         }
 
-        if (_map.Records.FirstOrDefault(record => _liveness.IsAlive(record.Number) && record.State != MemberState.Left &&
-            record.Read(MemberKey.Removals) is null) is { } outdated)
-        {
-            return $"ERR node {outdated.Number} runs a version that cannot remove nodes: upgrade it first";
-        }
-
         if (_counts.TryGetValue(node, out byte count) ? count == byte.MaxValue : _counts.Count >= Limits.RemovedNodesMax)
         {
             return $"ERR a cluster can remove at most {Limits.RemovedNodesMax} different node IDs, each {byte.MaxValue} times: " +

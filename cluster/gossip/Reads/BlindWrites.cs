@@ -10,17 +10,12 @@ namespace Marekvs.Cluster.Gossip.Reads;
 /// or is queued here before the owner is asked.</remarks>
 internal sealed class BlindWrites(LeaseTable table, IKeyCopies copies) : IBlindWrites
 {
-    /// <summary>Owners of earlier protocol versions would not remove what a blind write replaces.</summary>
-    private const byte FirstVersion = 8;
-
     private readonly ConcurrentQueue<(KeyName Key, Dot Write)> _written = new();
     private readonly Dictionary<ushort, (Dot Dot, long Position)> _untracked = [];
-    private readonly HashSet<ushort> _oldPeers = [];
-    private volatile bool _hasOldPeers;
 
     public ClockWatch? Clocks { get; set; }
 
-    public bool MayWrite(ReadOnlySpan<byte> name) => !_hasOldPeers && table.Find(name) is not { IsFetching: true };
+    public bool MayWrite(ReadOnlySpan<byte> name) => table.Find(name) is not { IsFetching: true };
 
     public void RaiseToClocks(VersionVector horizon) => Clocks?.RaiseToClocks(horizon);
 
@@ -29,18 +24,6 @@ internal sealed class BlindWrites(LeaseTable table, IKeyCopies copies) : IBlindW
         // The lease of a silent owner would otherwise count again as soon as that owner is heard.
         table.Find(key.Name)?.HasBlindWrite = true;
         _written.Enqueue((key, write));
-    }
-
-    public void Connect(ushort node, byte version)
-    {
-        _ = version < FirstVersion ? _oldPeers.Add(node) : _oldPeers.Remove(node);
-        _hasOldPeers = _oldPeers.Count > 0;
-    }
-
-    public void Follow(ClusterView view)
-    {
-        _oldPeers.RemoveWhere(node => view.Find(node) is null or { State: MemberState.Left });
-        _hasOldPeers = _oldPeers.Count > 0;
     }
 
     /// <summary>Enters the queued writes in the lease table.</summary>

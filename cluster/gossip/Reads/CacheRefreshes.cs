@@ -57,9 +57,8 @@ internal sealed class CacheRefreshes(LeaseTable table, ReadOptions options, Queu
         _waits.RemoveAll(wait => TryEnd(wait, now));
         foreach (var writer in _waits.SelectMany(MissingOf).GroupBy(static write => (write.Source, write.Node)))
         {
-            // An older replica keeps only two requests, so it gets one at a time.
             (LeaseSource source, ushort node) = writer.Key;
-            if (!_requests.Exists(request => request.Source == source && (!source.SendsNotes || request.Names(node))))
+            if (!_requests.Exists(request => request.Source == source && request.Names(node)))
             {
                 _requests.Add(new Request(source, new UpdateMessage(++_lastId, [(node, writer.Max(static write => write.Position))]), now));
             }

@@ -185,7 +185,7 @@ internal sealed class DistributedLocks(
 
     private void Involve(OwnLock own, IEnumerable<ushort> nodes)
     {
-        foreach (ushort node in nodes.Where(node => peers.Knows(node, MessageKind.Fence)))
+        foreach (ushort node in nodes.Where(peers.IsConnected))
         {
             own.Involve(node);
         }

@@ -37,8 +37,8 @@ internal sealed class LeaseGrantor(
 
     private bool HasLeases => _registry.Count > 0 || Leases > 0;
 
-    public void Connect(ushort node, byte version) =>
-        _subscribers[node] = new Subscriber(node, version, replica, options, outbox, ReadChanges, wake);
+    public void Connect(ushort node) =>
+        _subscribers[node] = new Subscriber(node, replica, options, outbox, ReadChanges, wake);
 
     public void Disconnect(ushort node)
     {

@@ -65,11 +65,11 @@ internal sealed class LeaseHolder
 
     public LeaseSource SourceOf(ushort node) => _sources.Of(node);
 
-    public void Connect(ushort node, long now, byte version)
+    public void Connect(ushort node, long now)
     {
         _table.Forwarded.Forget(node);
         Refreshes.Forget(node);
-        _sources.Of(node).Connect(now, version);
+        _sources.Of(node).Connect(now);
         foreach (LeaseSource source in _sources.All)
         {
             source.NotePushed(node, position: 0);
@@ -88,7 +88,7 @@ internal sealed class LeaseHolder
     public void Take(ushort node, ReadOnlySpan<byte> message, long now)
     {
         LeaseSource source = _sources.Of(node);
-        LeaseNotes notes = source.SendsNotes ? LeaseNotes.Split(ref message) : LeaseNotes.Absent;
+        LeaseNotes notes = LeaseNotes.Split(ref message);
         var reader = new RecordReader(message);
         var kind = (MessageKind)reader.ReadByte();
         ulong number = reader.ReadUInt64();

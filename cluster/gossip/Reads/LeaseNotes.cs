@@ -5,7 +5,7 @@ using Marekvs.Cluster.Gossip.Wire;
 namespace Marekvs.Cluster.Gossip.Reads;
 
 /// <summary>
-/// The trailer of every message to a subscriber, if both speak <see cref="MessageVersions.WritePermits"/>.
+/// The trailer of every message to a subscriber.
 /// <code>
 /// clock u64 | writable through u64 | has progress u8 [position i64 | vector] | { position i64 | vector } | length of all that u32
 /// </code>
@@ -16,9 +16,6 @@ namespace Marekvs.Cluster.Gossip.Reads;
 /// <param name="Groups">One for each partition in the message, in order.</param>
 internal sealed record LeaseNotes(Stamp Clock, Stamp WritableThrough, PushProgress? Progress, IReadOnlyList<KeyGroupNote> Groups)
 {
-    /// <summary>Beside an older replica, locks involve all nodes, and no permit is needed.</summary>
-    public static LeaseNotes Absent { get; } = new(Stamp.Zero, Stamp.Latest, Progress: null, []);
-
     public void Write(RecordWriter message)
     {
         int start = message.Length;

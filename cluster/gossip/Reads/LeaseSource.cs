@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using Marekvs.Cluster.Gossip.Ownership;
-using Marekvs.Cluster.Gossip.Wire;
 
 namespace Marekvs.Cluster.Gossip.Reads;
 
@@ -10,7 +9,6 @@ internal sealed class LeaseSource(ushort node, long now)
 {
     private readonly ConcurrentDictionary<ushort, long> _pushed = new(concurrencyLevel: 1, capacity: 4);
     private volatile PushProgress? _progress;
-    private byte _version;
     private long _heardAt;
     private int _epoch;
     private Grant? _lastGrant;
@@ -48,9 +46,6 @@ internal sealed class LeaseSource(ushort node, long now)
     /// <summary>Until when other replicas are preferred, because it was late.</summary>
     public long SlowUntil { get; set; }
 
-    /// <summary>Whether its messages end in <see cref="LeaseNotes"/>.</summary>
-    public bool SendsNotes => _version >= MessageVersions.WritePermits;
-
     /// <summary>What all keys that are leased from it in this epoch include; null until it has said so.</summary>
     public PushProgress? Progress
     {
@@ -58,18 +53,17 @@ internal sealed class LeaseSource(ushort node, long now)
         set => _progress = value;
     }
 
-    /// <summary>Whether it has applied a writer's journal up to a position and pushed the changes. The oldest version cannot be asked.
-    /// </summary>
+    /// <summary>Whether it has applied a writer's journal up to a position and pushed the changes.</summary>
     public bool HasPushed(ushort writer, long position) => position == 0 || (writer == node && _progress?.Position >= position) ||
-        (_pushed.TryGetValue(writer, out long pushed) && pushed >= position) || _version < MessageVersions.Of(MessageKind.Update);
+        (_pushed.TryGetValue(writer, out long pushed) && pushed >= position);
 
     public void NotePushed(ushort writer, long position) => _pushed[writer] = position;
 
-    public void Connect(long now, byte version)
+    public void Connect(long now)
     {
         BeginEpoch();
         _pushed.Clear();
-        (_version, Holding) = (version, null);
+        Holding = null;
         LastNumber = 0;
         Hear(now);
         _isConnected = true;

@@ -77,8 +77,6 @@ internal sealed class LeaseTable(ReadOptions options, long seed, LockTable locks
     public bool MayWrite(KeyLease lease, Stamp stamp) => lease.Grant is { } grant && (grant.Source is null || stamp <= lease.WritableThrough ||
         (lease.WritableThrough > Stamp.Zero && stamp <= ExtensionOf(lease.Key.Partition, grant)?.WritableThrough));
 
-    public void Bring(IReadOnlyList<KeyName> keys, Action done) => FetchKeys(keys, default, done);
-
     public void FetchKeys(IReadOnlyList<KeyName> keys, FetchOptions options, Action done)
     {
         _requests.Enqueue(new BringRequest(keys, options, done));

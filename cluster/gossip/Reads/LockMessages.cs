@@ -5,7 +5,7 @@ using Marekvs.Cluster.Gossip.Wire;
 namespace Marekvs.Cluster.Gossip.Reads;
 
 /// <summary>
-/// A request for a lock or a barrier. Older nodes send and read only the first line.
+/// A request for a lock or a barrier.
 /// <code>
 /// kind u8 | number i64 | is exclusive u8 | n u16 x partition u16 |
 /// barrier u64 | m u16 x key u64        m = 0: all keys of the partitions
@@ -67,8 +67,8 @@ internal sealed record LockRequest(ushort Node, long Number, bool IsExclusive, u
     {
         var request = new LockRequest(node, reader.ReadInt64(), reader.ReadByte() != 0, PartitionCodec.Partitions(ref reader))
         {
-            Barrier = reader.Remaining == 0 ? Stamp.Zero : new Stamp(reader.ReadUInt64()),
-            Keys = reader.Remaining == 0 ? null : ReadKeys(ref reader),
+            Barrier = new Stamp(reader.ReadUInt64()),
+            Keys = ReadKeys(ref reader),
         };
         bool isValid = request is { Number: > 0 and < NumberMax, Keys: not { Length: > Limits.LockedKeysMax } };
         for (int i = 1; i < request.Partitions.Length; i++)
@@ -91,8 +91,7 @@ internal sealed record LockRequest(ushort Node, long Number, bool IsExclusive, u
     }
 }
 
-/// <summary>A grant or a release: <c>kind u8 | number i64 | written i64 | clock u64 | { node u16 }</c>. Older nodes end after
-/// <c>written</c>.</summary>
+/// <summary>A grant or a release: <c>kind u8 | number i64 | written i64 | clock u64 | { node u16 }</c>.</summary>
 /// <param name="Number">The request.</param>
 /// <param name="Written">The end of the sender's last write to those partitions, in its journal.</param>
 internal sealed record LockSignal(long Number, long Written)
@@ -122,7 +121,7 @@ internal sealed record LockSignal(long Number, long Written)
         HashSet<ushort> referrals = [];
         var signal = new LockSignal(reader.ReadInt64(), reader.ReadInt64())
         {
-            Clock = reader.Remaining == 0 ? Stamp.Zero : new Stamp(reader.ReadUInt64()),
+            Clock = new Stamp(reader.ReadUInt64()),
             Referrals = referrals,
         };
         while (reader.Remaining > 0)

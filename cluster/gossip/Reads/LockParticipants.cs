@@ -30,7 +30,7 @@ internal sealed class LockParticipants(IReplica replica, ReadOptions options, Re
 
     public IEnumerable<ushort> Of(LockRequest request)
     {
-        bool involvesAll = !peers.AreCurrent || Array.Exists(request.Partitions, HasUnknownWriters);
+        bool involvesAll = Array.Exists(request.Partitions, HasUnknownWriters);
         return peers.All.Where(peer => involvesAll || IsReplica(peer, request) || HasPermit(peer, request)).Select(static peer => peer.Node);
     }
 

@@ -268,7 +268,7 @@ internal sealed class OwnerQuestions(
         FetchScope scope = fetch.Lease is null ? FetchScope.Partition
             : hash == 0 ? FetchScope.Key
             : FetchScope.KeyUnlessSame;
-        bool skipsLarge = owner.SendsNotes && fetch.Lease is { WantsLarge: false } && !replica.Copies.IsAwaited(fetch.Key.Partition, fetch.Key.Name);
+        bool skipsLarge = fetch.Lease is { WantsLarge: false } && !replica.Copies.IsAwaited(fetch.Key.Partition, fetch.Key.Name);
         _asked.Add(id, new OwnerQuestion(fetch, owner, now)
         {
             SkipsLarge = skipsLarge,
@@ -283,7 +283,7 @@ internal sealed class OwnerQuestions(
         Wait(fetch, Math.Min(now + patience, Math.Max(now + 1, fetch.HopefulUntil)));
         var message = new FetchMessage(id, scope, hash, fetch.Key)
         {
-            IsReadOnly = owner.SendsNotes && fetch.Lease is { WantsPermit: false },
+            IsReadOnly = fetch.Lease is { WantsPermit: false },
             SkipsLarge = skipsLarge,
         };
         var outgoing = new Outgoing(owner.Node, Lane.Prompt, message.Write());

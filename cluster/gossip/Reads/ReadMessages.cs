@@ -41,7 +41,7 @@ internal readonly record struct FetchMessage(uint Id, FetchScope Scope, ulong Ha
     private const byte ReadOnlyFlag = 0x10;
     private const byte SkipsLargeFlag = 0x20;
 
-    /// <summary>Whether no write permit is wanted. Older nodes refuse this flag and the next.</summary>
+    /// <summary>Whether no write permit is wanted.</summary>
     public bool IsReadOnly { get; init; }
 
     /// <summary>Whether a large collection is refused instead of sent.</summary>

@@ -95,29 +95,18 @@ internal sealed class ReadThrough : IPeerProtocol
     {
         FollowKeeping();
         Holder.Follow(view);
-        BlindWrites.Follow(view);
         _replicas.Follow(view);
         _peers.Follow(view);
     }
 
-    public void Connect(ushort node, long now) => Connect(node, now, MessageVersions.Own);
-
-    public void Connect(ushort node, long now, byte version)
+    public void Connect(ushort node, long now)
     {
-        _peers.Connect(node, version);
-        Grantor.Connect(node, version);
-        Holder.Connect(node, now, version);
-        BlindWrites.Connect(node, version);
-        if (version >= MessageVersions.Of(MessageKind.Survey))
-        {
-            _surveyor.Connect(node, version);
-            _listener.Connect(node);
-        }
-
-        if (version >= MessageVersions.Of(MessageKind.Glance))
-        {
-            UncachedReader.Connect(Holder.SourceOf(node));
-        }
+        _peers.Connect(node);
+        Grantor.Connect(node);
+        Holder.Connect(node, now);
+        _surveyor.Connect(node);
+        _listener.Connect(node);
+        UncachedReader.Connect(Holder.SourceOf(node));
     }
 
     public void Disconnect(ushort node)
@@ -202,7 +191,6 @@ internal sealed class ReadThrough : IPeerProtocol
         FollowKeeping();
         _peers.Tick();
         _replicas.Tick(_peers, _streams);
-        Table.Validation = _peers.AreCurrent ? Validator : null;
         Fences.Tick(now);
         Validator.Tick(now);
         _large.Tick(_peers);

@@ -1,14 +1,13 @@
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Cluster.Gossip.Ownership;
-using Marekvs.Cluster.Gossip.Wire;
 
 namespace Marekvs.Cluster.Gossip.Reads;
 
 /// <summary>The connected peers in this node's region: the only ones that reads and locks wait for.</summary>
 internal sealed class RegionPeers(PartitionKeeper partitions)
 {
-    private readonly Dictionary<ushort, byte> _versions = [];
+    private readonly HashSet<ushort> _connected = [];
     private volatile Origin[] _writers = [];
 
     public ClusterView? View { get; private set; }
@@ -18,10 +17,7 @@ internal sealed class RegionPeers(PartitionKeeper partitions)
     /// <summary>Their origins, as far as they have reported. Any thread may read it.</summary>
     public IReadOnlyList<Origin> Writers => _writers;
 
-    /// <summary>Whether all of them support write permits, barriers and read validation.</summary>
-    public bool AreCurrent { get; private set; } = true;
-
-    public bool Knows(ushort node, MessageKind kind) => _versions.GetValueOrDefault(node) >= MessageVersions.Of(kind);
+    public bool IsConnected(ushort node) => _connected.Contains(node);
 
     public void Follow(ClusterView view)
     {
@@ -29,15 +25,15 @@ internal sealed class RegionPeers(PartitionKeeper partitions)
         Update();
     }
 
-    public void Connect(ushort node, byte version)
+    public void Connect(ushort node)
     {
-        _versions[node] = version;
+        _connected.Add(node);
         Update();
     }
 
     public void Disconnect(ushort node)
     {
-        _versions.Remove(node);
+        _connected.Remove(node);
         Update();
     }
 
@@ -58,8 +54,7 @@ internal sealed class RegionPeers(PartitionKeeper partitions)
 
     private void Update()
     {
-        All = [.. partitions.Peers.Where(peer => _versions.ContainsKey(peer.Node) && View?.IsInOtherRegion(peer.Node) != true)];
-        AreCurrent = Array.TrueForAll(All, peer => _versions[peer.Node] >= MessageVersions.WritePermits);
+        All = [.. partitions.Peers.Where(peer => IsConnected(peer.Node) && View?.IsInOtherRegion(peer.Node) != true)];
         Tick();
     }
 }

@@ -11,7 +11,7 @@ namespace Marekvs.Cluster.Gossip.Reads;
 /// <remarks>A partition is frozen while its changes are gathered and read, and they go before any key of it. So all copies
 /// that the subscriber has of a partition from here are of one moment, and show no half of a command.</remarks>
 internal sealed class Subscriber(
-    ushort node, byte version, IReplica replica, ReadOptions options, Queue<Outgoing> outbox, Action readChanges, Action wake)
+    ushort node, IReplica replica, ReadOptions options, Queue<Outgoing> outbox, Action readChanges, Action wake)
 {
     private const int LifeShift = 32;
     private const int EndedTogether = 1024;
@@ -446,13 +446,9 @@ internal sealed class Subscriber(
 
     private void Send(IReadOnlyList<KeyGroupNote>? groups = null, Stamp permit = default, ServedFetch? fetch = null)
     {
-        if (version >= MessageVersions.WritePermits)
-        {
-            // Once per tick, with the first message that leaves no change unpushed.
-            PushProgress? progress = _changes.Count == 0 ? Interlocked.Exchange(ref _unsentProgress, null) : null;
-            new LeaseNotes(replica.History.Clock.Last, permit, progress, groups ?? []).Write(_message);
-        }
-
+        // Once per tick, with the first message that leaves no change unpushed.
+        PushProgress? progress = _changes.Count == 0 ? Interlocked.Exchange(ref _unsentProgress, null) : null;
+        new LeaseNotes(replica.History.Clock.Last, permit, progress, groups ?? []).Write(_message);
         byte[] bytes = _message.ToArray();
         _message.Clear();
         _underWay.Enqueue((_number, bytes.Length, fetch));

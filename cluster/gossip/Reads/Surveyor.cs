@@ -19,7 +19,7 @@ internal sealed class Surveyor(
     /// <summary>A step of a scan ends early when one holder has listed this much.</summary>
     private const int ShareBytesMax = 4 * 1024 * 1024;
 
-    private readonly SortedDictionary<ushort, byte> _peers = [];
+    private readonly SortedSet<ushort> _peers = [];
     private readonly List<Share> _shares = [];
     private uint _lastId;
 
@@ -30,8 +30,7 @@ internal sealed class Surveyor(
 
     private ushort Self => replica.Origin.Node;
 
-    /// <summary>A peer is connected that knows of surveys.</summary>
-    public void Connect(ushort node, byte version) => _peers[node] = version;
+    public void Connect(ushort node) => _peers.Add(node);
 
     public void Disconnect(ushort node)
     {
@@ -119,7 +118,7 @@ internal sealed class Surveyor(
         {
             Ask(share, now);
         }
-        else if (share.Id == 0 && (node == Self || _peers.GetValueOrDefault(node) >= MessageVersions.Of(MessageKind.ModuleSurvey)))
+        else if (share.Id == 0 && (node == Self || _peers.Contains(node)))
         {
             Give(share, node, now);
         }
@@ -140,8 +139,7 @@ internal sealed class Surveyor(
     {
         PartitionSet rest = whole.Query.Partitions;
         _shares.Remove(whole);
-        ushort[] older = [.. _peers.Keys.Where(node => whole.Query.Module is not null && _peers[node] < MessageVersions.Of(MessageKind.ModuleSurvey))];
-        foreach (ushort node in _peers.Keys.Except(older).Prepend(Self).OrderBy(whole.Survey.Doubted.Contains))
+        foreach (ushort node in _peers.Prepend(Self).OrderBy(whole.Survey.Doubted.Contains))
         {
             PartitionSet held = node == Self ? rest.Intersect(replica.Holdings.Held) : rest.Filter(p => partitions.IsHeldBy(node, p));
             if (held.Count > 0)
@@ -151,11 +149,7 @@ internal sealed class Surveyor(
             }
         }
 
-        if (Array.FindAll(older, node => rest.Members.Any(partition => partitions.IsHeldBy(node, partition))) is [ushort outdated, ..])
-        {
-            Fail(whole.Survey, KeyListing.Failed($"ERR node {outdated} runs an older version, which cannot answer this query"));
-        }
-        else if (rest.Count > 0)
+        if (rest.Count > 0)
         {
             AddPartOf(whole, rest).NextAt = now + options.RetryMilliseconds;
         }

@@ -96,10 +96,9 @@ internal sealed class BulkLoad(
     /// <summary>Clients of a node that serves need the streams, and a node that leaves waits for them.</summary>
     private bool IsWanted() => _view is { Self.State: MemberState.Joining } && !_view.RegionMembers.Any(m => m.State == MemberState.Leaving);
 
-    /// <summary>Peers keep only so much of their journals, and without them everything would be compared once more. One that cannot
-    /// pause its stream would have its clients wait.</summary>
+    /// <summary>Peers keep only so much of their journals, and without them everything would be compared once more.</summary>
     private bool MayGoOn(IReadOnlyList<PeerSession> sessions) =>
-        IsWanted() && sessions.All(session => session.CanPause && LagOf(session) < options.LoadLagBytes);
+        IsWanted() && sessions.All(session => LagOf(session) < options.LoadLagBytes);
 
     private long LagOf(PeerSession session) => session is { IsConnected: true, HasReported: true, Status.End: var end } &&
         replica.Streams.CursorOf(session.Node) is var cursor && cursor.Journal == end.Journal

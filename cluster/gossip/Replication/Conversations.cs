@@ -10,16 +10,12 @@ namespace Marekvs.Cluster.Gossip.Replication;
 /// <param name="protocols">They.</param>
 internal sealed class Conversations(Queue<Outgoing> outbox, params IPeerProtocol[] protocols)
 {
-    /// <summary>The version each connected peer speaks.</summary>
-    private readonly Dictionary<ushort, byte> _connected = [];
+    private readonly HashSet<ushort> _connected = [];
     private readonly IPeerProtocol?[] _byKind = new IPeerProtocol?[byte.MaxValue + 1];
     private OrderedInbox? _inbox;
 
     /// <summary>Messages to send, oldest first.</summary>
     public Queue<Outgoing> Outbox => outbox;
-
-    /// <summary>See <see cref="MessageVersions.Of"/>.</summary>
-    public Func<MessageKind, byte> VersionOf { get; init; } = MessageVersions.Of;
 
     /// <summary>Messages that did not decode, or said what cannot be.</summary>
     public long Refused { get; private set; }
@@ -44,15 +40,12 @@ internal sealed class Conversations(Queue<Outgoing> outbox, params IPeerProtocol
     }
 
     /// <summary>A connection to a peer was made.</summary>
-    /// <param name="node">The peer.</param>
-    /// <param name="now">The time.</param>
-    /// <param name="version">Which version it speaks.</param>
-    public void Connect(ushort node, long now, byte version = MessageVersions.Own)
+    public void Connect(ushort node, long now)
     {
-        _connected[node] = version;
+        _connected.Add(node);
         foreach (IPeerProtocol protocol in protocols)
         {
-            protocol.Connect(node, now, version);
+            protocol.Connect(node, now);
         }
     }
 
@@ -67,21 +60,6 @@ internal sealed class Conversations(Queue<Outgoing> outbox, params IPeerProtocol
         }
     }
 
-    /// <summary>Takes the next message to send, and drops those that their receivers do not know.</summary>
-    public bool TryTake(out Outgoing message)
-    {
-        while (outbox.TryDequeue(out message))
-        {
-            if (!_connected.TryGetValue(message.Node, out byte version) ||
-                version >= VersionOf((MessageKind)message.Bytes[0]))
-            {
-                return true;
-            }
-        }
-
-        return false;
-    }
-
     /// <summary>A message came.</summary>
     /// <returns>Null, or what is wrong with it: the connection is to be closed.</returns>
     public string? Receive(ushort node, ReadOnlySpan<byte> message, long now) => Receive(node, message.ToArray(), now);
@@ -89,7 +67,7 @@ internal sealed class Conversations(Queue<Outgoing> outbox, params IPeerProtocol
     /// <summary>The same for a message that may be kept.</summary>
     public string? Receive(ushort node, byte[] message, long now)
     {
-        if (!_connected.ContainsKey(node))
+        if (!_connected.Contains(node))
         {
             return null;
         }
@@ -117,7 +95,7 @@ internal sealed class Conversations(Queue<Outgoing> outbox, params IPeerProtocol
     /// <summary>A long message is under way.</summary>
     public void Expect(ushort node, long now)
     {
-        foreach (IPeerProtocol protocol in _connected.ContainsKey(node) ? protocols : [])
+        foreach (IPeerProtocol protocol in _connected.Contains(node) ? protocols : [])
         {
             protocol.Expect(node, now);
         }

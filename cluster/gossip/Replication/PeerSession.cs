@@ -30,12 +30,6 @@ internal sealed class PeerSession(
 
     public bool IsInOtherRegion { get; set; }
 
-    /// <summary>The protocol version of the connection.</summary>
-    public byte Version { get; set; } = MessageVersions.Own;
-
-    /// <summary>Whether it knows <see cref="MessageKind.Pause"/>.</summary>
-    public bool CanPause => Version >= MessageVersions.Of(MessageKind.Pause);
-
     /// <summary>The newest report of what the peer has applied.</summary>
     public StatusMessage? Status { get; set; }
 

@@ -112,22 +112,17 @@ internal sealed class Replicator(
         UpdateActive(now);
     }
 
-    public void Connect(ushort node, long now) => Connect(node, now, MessageVersions.Own);
-
-    public void Connect(ushort node, long now, byte version)
+    public void Connect(ushort node, long now)
     {
         PeerSession session = SessionOf(node, now);
         session.IsConnected = true;
-        session.Version = version;
         session.FirstEnd = -1;
         session.HeardAt = now;
         session.HasReported = false;
-        session.Sender.FlagsPartial = version >= MessageVersions.WritePermits;
         session.Reported = (now - options.StatusMilliseconds, -1, keeper.Version);
         session.Sender.Stop();
         session.Receiver.Start(now);
         _rounds += 1000;
-        session.Comparison.PagesKeyLists = version >= MessageVersions.PagedKeyLists;
         session.Comparison.Start(now, _rounds);
         UpdateWriters();
     }
@@ -253,11 +248,6 @@ internal sealed class Replicator(
 
     void IStreamProgress.Hurry(ushort node) => _sessions[node].Sender.Hurry();
 
-    /// <summary>Peers of earlier versions do not close a timestamp on request.</summary>
-    private bool AwaitWriters(Stamp through) =>
-        Array.Exists(_ordered, static peer => peer is { IsConnected: true, IsInOtherRegion: false, Version: < MessageVersions.WritePermits }) ||
-        Barrier.AwaitAll(through);
-
     private PeerSession SessionOf(ushort node, long now)
     {
         if (!_sessions.TryGetValue(node, out PeerSession? session))
@@ -281,9 +271,8 @@ internal sealed class Replicator(
 
         JournalCursor end = replica.Journal.End;
 
-        // A migration waits for reports, and sharded nodes of earlier versions take an idle stream for a lost one.
-        session.Receiver.MayIdle = !keeper.TracksHoldings || session.Version >= MessageVersions.Regions;
-        session.Sender.MayIdle = !keeper.TracksHoldings || (session.Receiver.MayIdle && keeper.IsQuiet);
+        // A migration waits for reports.
+        session.Sender.MayIdle = !keeper.TracksHoldings || keeper.IsQuiet;
         bool isIdle = end.Position == session.Reported.End && (!keeper.TracksHoldings || session.Sender.IsIdle(now));
         SyncRequests syncs = keeper.SyncsWith(session.Node);
         ulong syncDone = syncs.Serve(replica);
@@ -340,7 +329,7 @@ internal sealed class Replicator(
         while (_budget.HasRoom(now) && session.Server.Next(now) is { } records)
         {
             _budget.Spend(records.Length);
-            bool hasClock = session.Version >= MessageVersions.RepairClock && !_joining.Contains(session.Node);
+            bool hasClock = !_joining.Contains(session.Node);
             Send(session, Lane.Bulk, hasClock ? RecordsMessage.WithClock(records, replica.History.Clock.Last) : records);
         }
     }
@@ -468,7 +457,7 @@ internal sealed class Replicator(
             case MessageKind.Records:
                 RecordsMessage records = RecordsMessage.Read(ref reader, out ReadOnlySpan<byte> chunks);
                 Load.DownloadFrom(session.Node)?.Take(records, chunks, now);
-                session.Comparison.Take(records, chunks, AwaitWriters, now);
+                session.Comparison.Take(records, chunks, Barrier.AwaitAll, now);
                 SendAnswers(session, now);
                 break;
             case MessageKind.Joined:

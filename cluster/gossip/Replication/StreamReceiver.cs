@@ -40,13 +40,8 @@ internal sealed class StreamReceiver(ushort node, IReplica replica, WantedPartit
     /// <summary>Called when <see cref="Obstacle"/> has changed.</summary>
     public Action ObstacleChanged { get; set; } = static () => { };
 
-    /// <summary>See <see cref="StreamSender.MayIdle"/>.</summary>
-    public bool MayIdle { get; set; } = true;
-
     /// <summary>Each request brings another window, so the previous one must be gone. Heartbeats keep coming, and must not prevent that.</summary>
     private bool IsDrained => Applies.IsIdle && Undelivered.BatchBytesOf(node) <= options.WindowBytes / 8;
-
-    private long SlowestBeat => MayIdle ? options.IdleBeatMilliseconds : options.BeatMilliseconds;
 
     /// <summary>Entries that came and could not be taken in yet: the clocks disagree, or there is no room.</summary>
     public long PutOff { get; private set; }
@@ -138,8 +133,8 @@ internal sealed class StreamReceiver(ushort node, IReplica replica, WantedPartit
             Obstacle = null;
             _patience = options.RetryMilliseconds;
             _isAwaited |= isAwaited;
-            _owesAcknowledgement |= isAwaited || range.To != _acknowledged || now - _acknowledgedAt >= 2 * SlowestBeat;
-            _askAt = now + Math.Max(10 * options.BeatMilliseconds, SlowestBeat * 3 / 2);
+            _owesAcknowledgement |= isAwaited || range.To != _acknowledged || now - _acknowledgedAt >= 2 * options.IdleBeatMilliseconds;
+            _askAt = now + Math.Max(10 * options.BeatMilliseconds, options.IdleBeatMilliseconds * 3 / 2);
             return;
         }
 

@@ -48,9 +48,6 @@ internal sealed class StreamSender(IReplica replica, ReplicationOptions options)
     /// <summary>Whether it beats less often while the journal does not grow.</summary>
     public bool MayIdle { get; set; } = true;
 
-    /// <summary>Whether the peer understands <see cref="IJournalSource.ReadFlagged"/>.</summary>
-    public bool FlagsPartial { get; set; }
-
     /// <summary>See <see cref="ReplicationOptions.WindowScale"/>.</summary>
     public int WindowScale { get; set; } = 1;
 
@@ -189,7 +186,6 @@ internal sealed class StreamSender(IReplica replica, ReplicationOptions options)
         {
             range = isPaused
                 ? new JournalRange(_read, _read, Stamp.Zero)
-                : FlagsPartial ? replica.Journal.ReadFlagged(_read, options.BatchBytes, _wanted, _entries)
                 : replica.Journal.Read(_read, options.BatchBytes, _wanted, _entries);
         }
         catch (JournalReleasedException)

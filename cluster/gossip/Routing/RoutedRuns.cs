@@ -49,7 +49,7 @@ internal sealed class RoutedRuns(
 
     private CausalBarrier Barrier => streams.Barrier;
 
-    public void Connect(ushort node, byte version) => _peers[node] = new Peer(new ReplyWindow(options), version);
+    public void Connect(ushort node) => _peers[node] = new Peer(new ReplyWindow(options));
 
     /// <summary>Nobody waits for the replies any more.</summary>
     public void Disconnect(ushort node)
@@ -156,7 +156,7 @@ internal sealed class RoutedRuns(
         }
 
         bool isAbandoned = run.Stop == CallStop.Abandon;
-        run.Replies.Hold(run.Id, _peers[run.Node].Acknowledges && !isAbandoned ? reply?.Length ?? 0 : 0);
+        run.Replies.Hold(run.Id, isAbandoned ? 0 : reply?.Length ?? 0);
         if (reply is null)
         {
             Forget(run);
@@ -268,11 +268,9 @@ internal sealed class RoutedRuns(
         peer.HeldBytes -= run.Reply?.Length ?? 0;
     }
 
-    private sealed class Peer(ReplyWindow replies, byte version)
+    private sealed class Peer(ReplyWindow replies)
     {
         public ReplyWindow Replies => replies;
-
-        public bool Acknowledges => version >= MessageVersions.ReplyAcknowledgements;
 
         public ulong LastId { get; set; }
 

@@ -69,14 +69,12 @@ internal sealed class RoutingProtocol : IPeerProtocol
         UpdateOwners();
     }
 
-    public void Connect(ushort node, long now) => Connect(node, now, MessageVersions.Own);
-
-    public void Connect(ushort node, long now, byte version)
+    public void Connect(ushort node, long now)
     {
-        _steps[node] = new Step(_streams.OwnEnd, version);
+        _steps[node] = new Step(_streams.OwnEnd);
         _isAllInStep = false;
         Unsent.Connect(node);
-        Runs.Connect(node, version);
+        Runs.Connect(node);
         UpdateOwners();
     }
 
@@ -153,13 +151,10 @@ internal sealed class RoutingProtocol : IPeerProtocol
 
     /// <summary>Leaves the writes for which a node can wait. One that is not here was in a journal that has been lost since.
     /// </summary>
-    private RoutedCommand WithAwaitable(ushort node, RoutedCommand command) =>
-        _steps[node].Version < MessageVersions.Of(command.RaisesFence ? MessageKind.Met : MessageKind.RoutedRequestAfter)
-            ? command with { AfterOthers = [], RaisesFence = false }
-            : command with
-            {
-                AfterOthers = [.. command.AfterOthers.Where(write => write.Node != node && write.Position <= _streams.TakenIn(write.Node))],
-            };
+    private RoutedCommand WithAwaitable(ushort node, RoutedCommand command) => command with
+    {
+        AfterOthers = [.. command.AfterOthers.Where(write => write.Node != node && write.Position <= _streams.TakenIn(write.Node))],
+    };
 
     private void FallInStep()
     {
@@ -211,10 +206,8 @@ internal sealed class RoutingProtocol : IPeerProtocol
     }
 
     /// <summary>How far a peer that was just met has come.</summary>
-    private sealed class Step(long ownEnd, byte version)
+    private sealed class Step(long ownEnd)
     {
-        public byte Version => version;
-
         /// <summary>Where this node's journal ended then.</summary>
         public long OwnEnd => ownEnd;
 

@@ -4,8 +4,7 @@ using Marekvs.Cluster.Gossip.Identity;
 namespace Marekvs.Cluster.Gossip.Transport;
 
 /// <summary>
-/// Stores a node's <see cref="Affiliation"/> as one line: <c>STAGE ID [restore-incomplete]</c>. It is a file of its own because
-/// earlier versions rewrite <c>peers</c> without the lines they do not know.
+/// Stores a node's <see cref="Affiliation"/> as one line: <c>STAGE ID [restore-incomplete]</c>.
 /// </summary>
 /// <param name="directory">The provider's directory.</param>
 /// <param name="complaints">Reports failed writes.</param>
@@ -16,7 +15,7 @@ internal sealed class IdentityFile(string directory, Complaints complaints)
     private readonly string _path = Path.Combine(directory, "identity");
 
     /// <summary>Reads the affiliation at the start, and stores it if it had to be derived.</summary>
-    /// <param name="clusterName">Identifies a cluster of an earlier version.</param>
+    /// <param name="clusterName">Identifies the cluster of a data directory without this file.</param>
     /// <param name="isStoreNew">Whether the node has no data from an earlier start.</param>
     /// <exception cref="ClusterException">The file is damaged, or cannot be read or written.</exception>
     public Affiliation Load(string clusterName, bool isStoreNew)

@@ -139,7 +139,12 @@ internal sealed class MembershipDriver : IAsyncDisposable
     {
         lock (_lock)
         {
-            return [.. _protocol.Tally.Figures(), .. _secrets.Figures];
+            return
+            [
+                new("protocol_conflict", "1 while nodes with another peer protocol are being refused.", _protocol.HasProtocolConflict ? 1 : 0),
+                .. _protocol.Tally.Figures(),
+                .. _secrets.Figures,
+            ];
         }
     }
 
@@ -189,9 +194,9 @@ internal sealed class MembershipDriver : IAsyncDisposable
         _protocol.Publish(MemberKey.Ports, _ports, Now);
         PublishOrigin();
         _protocol.Publish(MemberKey.Journal, replica.JournalIdentity.ToByteArray(), Now);
-        _protocol.AgreeOnKinds(replica, Now);
         PublishKeeping();
         _protocol.Publish(MemberKey.Zone, Encoding.UTF8.GetBytes(_settings.Zone), Now);
+        _protocol.AgreeOnKinds(replica, Now);
     }
 
     /// <summary>A node takes another incarnation when it learns that some of its past is missing.</summary>
@@ -202,12 +207,7 @@ internal sealed class MembershipDriver : IAsyncDisposable
         _protocol.Publish(MemberKey.Origin, origin, Now);
     }
 
-    private void PublishKeeping()
-    {
-        Keeping keeps = _keeps();
-        _protocol.Publish(MemberKey.Keeps, [(byte)keeps], Now);
-        _protocol.Publish(MemberKey.Gathers, [keeps == Keeping.Part ? (byte)0 : (byte)1], Now);
-    }
+    private void PublishKeeping() => _protocol.Publish(MemberKey.Keeps, [(byte)_keeps()], Now);
 
     private void SetPort(int index, int port)
     {

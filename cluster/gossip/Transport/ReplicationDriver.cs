@@ -349,10 +349,10 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
 
     private MeshHello Hello(byte lane) => new(
         lane, lane == (byte)Lane.Bulk && _settings.Compresses, _context.Replica.Origin.Node,
-        _context.Replica.JournalIdentity, _context.Replica.RecordFingerprint, MeshHello.NonceFor(_identity.Current.Id),
+        _context.Replica.JournalIdentity, _context.Replica.RecordFingerprint, SecretProof.NewNonce(),
         _settings.ClusterName)
     {
-        Version = MessageVersions.Own,
+        ClusterId = _identity.Current.Id,
     };
 
     private void Add(MeshEvent happened)
@@ -512,7 +512,7 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
                 // What is said first depends on what the peer keeps.
                 FollowView(Now);
                 _batches.Connect(happened.Link!);
-                _conversations.Connect(happened.Node, Now, happened.Link!.Version);
+                _conversations.Connect(happened.Node, Now);
                 _catchUp.Forget(happened.Node);
                 break;
             case MeshEventKind.Part:
@@ -615,7 +615,7 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
 
     private void Send(long now)
     {
-        while (_conversations.TryTake(out Outgoing outgoing))
+        while (_conversations.Outbox.TryDequeue(out Outgoing outgoing))
         {
             _busyAt = outgoing.Bytes.Length > 512 ? now : _busyAt;
             _batches.Add(outgoing);

@@ -109,7 +109,7 @@ internal sealed class UdpTransport : IDisposable
     public async Task ReceiveAsync(DatagramSink sink, CancellationToken cancellation)
     {
         // One byte more than allowed, so that what is too long is seen to be.
-        byte[] buffer = GC.AllocateUninitializedArray<byte>(DatagramSeal.ReceivedBytesMax + 1, pinned: true);
+        byte[] buffer = GC.AllocateUninitializedArray<byte>(DatagramSeal.DatagramBytesMax + 1, pinned: true);
         var any = new IPEndPoint(
             _socket.AddressFamily == AddressFamily.InterNetwork ? IPAddress.Any : IPAddress.IPv6Any, 0);
         while (!cancellation.IsCancellationRequested)

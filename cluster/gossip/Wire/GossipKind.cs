@@ -23,6 +23,12 @@ internal enum GossipKind : byte
 
     /// <summary>I live, and have this number since then.</summary>
     Claim = 7,
+
+    /// <summary>Asks for the receiver's protocol; see <see cref="DatagramSeal.SealInquiry"/> for its encoding.</summary>
+    Inquiry = 8,
+
+    /// <summary>The answer to an inquiry. It has no body: the envelope names the protocol.</summary>
+    Protocol = 9,
 }
 
 /// <summary>Why a datagram was not let in; also the names of the counters.</summary>
@@ -31,7 +37,7 @@ internal enum DatagramRefusal
     /// <summary>It was let in.</summary>
     None,
 
-    /// <summary>Not of this protocol, or of another version of it.</summary>
+    /// <summary>Not a datagram of a Marekvs node.</summary>
     Foreign,
 
     /// <summary>Of a cluster with another name.</summary>
@@ -54,4 +60,7 @@ internal enum DatagramRefusal
 
     /// <summary>From a cluster with the same name and another ID.</summary>
     OtherId,
+
+    /// <summary>From a node with the same cluster name and another peer protocol.</summary>
+    OtherProtocol,
 }

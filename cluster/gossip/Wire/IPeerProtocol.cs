@@ -18,9 +18,6 @@ internal interface IPeerProtocol
     /// <summary>A connection to a peer was made.</summary>
     void Connect(ushort node, long now);
 
-    /// <summary>The same, for a protocol that has to know the peer's version: see <see cref="MessageVersions"/>.</summary>
-    void Connect(ushort node, long now, byte version) => Connect(node, now);
-
     /// <summary>The connection to a peer is gone.</summary>
     void Disconnect(ushort node);
 

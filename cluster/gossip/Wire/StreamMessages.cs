@@ -80,7 +80,7 @@ internal static class BatchMessage
 /// <param name="Kept">From where the reader would go on after a crash.</param>
 internal readonly record struct AcknowledgeMessage(JournalCursor Cursor, long Synced, long Kept)
 {
-    /// <summary>See <see cref="IStreamTarget.CompleteThrough"/>. It is sent only after a refused rename, which earlier versions never write.</summary>
+    /// <summary>See <see cref="IStreamTarget.CompleteThrough"/>. It is sent only after a refused rename.</summary>
     public long Complete { get; init; } = long.MaxValue;
 
     public void Write(RecordWriter writer)
@@ -103,8 +103,7 @@ internal readonly record struct AcknowledgeMessage(JournalCursor Cursor, long Sy
 }
 
 /// <summary><c>kind u8 | origin u32 | journal 16 | incarnation u16 | end i64 | holding u32 | applied vector |
-/// expired through u64 | sync asked u64 | sync done u64</c>. Earlier versions neither send nor read the last three, and
-/// nothing waits for them then. Two optional bytes follow, <see cref="HasUnmetMembers"/> and <see cref="IsFull"/>, which they ignore.</summary>
+/// expired through u64 | sync asked u64 | sync done u64 | has unmet members u8 | is full u8</c></summary>
 /// <param name="Origin">Who writes.</param>
 /// <param name="End">Where its journal ends.</param>
 /// <param name="Holding">The version of what it holds (see HoldingMessage).</param>
@@ -136,26 +135,19 @@ internal readonly record struct StatusMessage(Origin Origin, JournalCursor End, 
         writer.WriteUInt64(ExpiredThrough.Value);
         writer.WriteUInt64(SyncAsked);
         writer.WriteUInt64(SyncDone);
-        if (HasUnmetMembers || IsFull)
-        {
-            writer.WriteByte(HasUnmetMembers ? (byte)1 : (byte)0);
-            writer.WriteByte(IsFull ? (byte)1 : (byte)0);
-        }
+        writer.WriteByte(HasUnmetMembers ? (byte)1 : (byte)0);
+        writer.WriteByte(IsFull ? (byte)1 : (byte)0);
     }
 
-    public static StatusMessage Read(ref RecordReader reader, ReadOnlySpan<byte> message)
-    {
-        var status = new StatusMessage(
-            new Origin(reader.ReadUInt32()), Cursors.Read(ref reader), reader.ReadUInt32(), Vectors.Read(ref reader, message));
-        return reader.Remaining == 0 ? status : status with
+    public static StatusMessage Read(ref RecordReader reader, ReadOnlySpan<byte> message) =>
+        new(new Origin(reader.ReadUInt32()), Cursors.Read(ref reader), reader.ReadUInt32(), Vectors.Read(ref reader, message))
         {
             ExpiredThrough = new Stamp(reader.ReadUInt64()),
             SyncAsked = reader.ReadUInt64(),
             SyncDone = reader.ReadUInt64(),
-            HasUnmetMembers = reader.Remaining > 0 && reader.ReadByte() == 1,
-            IsFull = reader.Remaining > 0 && reader.ReadByte() == 1,
+            HasUnmetMembers = reader.ReadByte() == 1,
+            IsFull = reader.ReadByte() == 1,
         };
-    }
 }
 
 /// <summary>How a cursor is written.</summary>

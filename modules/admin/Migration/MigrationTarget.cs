@@ -27,8 +27,7 @@ internal sealed class MigrationTarget(MigrateOptions options, INodeTls tls, Time
     private int _length;
     private int _partLength;
 
-    /// <summary>Whether keys may go to a slot that a node of a Redis Cluster is only importing, as those of another
-    /// such node may.</summary>
+    /// <summary>Whether keys are sent with RESTORE-ASKING, which a node of a Redis Cluster also accepts for a slot that it is importing.</summary>
     public bool MayAsk { get; init; }
 
     /// <summary>Arguments are seekable streams, because a dump may be in a file.</summary>
@@ -43,17 +42,6 @@ internal sealed class MigrationTarget(MigrateOptions options, INodeTls tls, Time
         for (int i = 0; i < refusals.Length; i++)
         {
             refusals[i] = await ReadAsync();
-        }
-
-        for (int i = 0; MayAsk && i < refusals.Length; i++)
-        {
-            // Not RESTORE-ASKING at once, which nodes of earlier versions do not know.
-            if (refusals[i]?.StartsWith($"{Refused}MOVED ", StringComparison.Ordinal) == true)
-            {
-                await SendAsync([Arguments([[.. "ASKING"u8]]), commands[i]]);
-                await ReadAsync();
-                refusals[i] = await ReadAsync();
-            }
         }
 
         return refusals;

@@ -17,7 +17,7 @@ internal sealed class HealthCheck(ClusterSnapshot cluster, TimeSpan backupAgeMax
     [
         .. cluster.Nodes.SelectMany(CheckMembership).Concat(cluster.Answering.SelectMany(CheckNode))
             .Concat(cluster.Serving.GroupBy(node => node.Region).SelectMany(CheckPartitions))
-            .Concat(CheckReplication()).Concat(CheckClocks()).Concat(CheckAgreement()).Concat(CheckBackups())
+            .Concat(CheckProtocols()).Concat(CheckReplication()).Concat(CheckClocks()).Concat(CheckAgreement()).Concat(CheckBackups())
             .OrderBy(finding => finding.Severity),
     ];
 
@@ -34,7 +34,7 @@ internal sealed class HealthCheck(ClusterSnapshot cluster, TimeSpan backupAgeMax
             yield return new(Warning, "node_down", $"Node {node.Id} is down{since}.",
                 $"Start it, or replace it by an empty node with the same ID. If it is gone for good: marekvs cluster remove {node.Id}");
         }
-        else if (node.State == "down")
+        else if (node.State == "down" && !SpeaksOtherProtocol(node))
         {
             yield return new(Critical, "node_isolated", $"Node {node.Id} is running, but its gossip does not reach the cluster.",
                 "Check its log, the network and firewall for its gossip port, and MAREKVS_CLUSTER_SECRET.");
@@ -127,6 +127,22 @@ internal sealed class HealthCheck(ClusterSnapshot cluster, TimeSpan backupAgeMax
                 "Wait until that is done before you stop a node.");
         }
     }
+
+    private IEnumerable<Finding> CheckProtocols()
+    {
+        ClusterNode[] refusing = [.. cluster.Answering.Where(node => node.Info!.Number("cluster_protocol_conflict") > 0)];
+        ClusterNode[] others = [.. cluster.Answering.Where(SpeaksOtherProtocol)];
+        string? evidence = others.Length > 0 ? $"It differs between {Units.Nodes(others)} and the node that was queried"
+            : refusing.Length > 0 ? $"The log of {Units.Nodes(refusing)} has the address of a refused node"
+            : null;
+        if (evidence is not null)
+        {
+            yield return new(Critical, "protocol_mismatch", $"Nodes refuse each other, because they do not speak the same peer protocol. {evidence}.",
+                "Stop all nodes, upgrade them to the same version, and start them again.");
+        }
+    }
+
+    private bool SpeaksOtherProtocol(ClusterNode node) => node.Info is { } info && info["cluster_protocol"] != cluster.Entry["cluster_protocol"];
 
     private IEnumerable<Finding> CheckReplication()
     {

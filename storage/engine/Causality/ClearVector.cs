@@ -13,8 +13,7 @@ namespace Marekvs.Storage.Engine.Causality;
 /// <code>
 /// vector | n u16 x { vector | m u16 x partition u16 }       little-endian; partitions ascend within a vector
 /// </code>
-/// The highest bit of n says that space u16 follows n: only keys of that space are deleted. To versions that do not know
-/// this it does not decode.
+/// The highest bit of n says that space u16 follows n: only keys of that space are deleted.
 /// </summary>
 /// <remarks>A FLUSHALL that named only what is applied in all partitions would spare what repair had put ahead in
 /// some; those keys would survive on other nodes.</remarks>

@@ -5,7 +5,7 @@ namespace Marekvs.Storage.Engine.Causality;
 
 /// <summary>
 /// The journal record that follows a blind write to a remote key. It makes each owner remove what the write replaces: the writes of
-/// each node up to a timestamp, called the horizon. It is an empty clear vector, which earlier versions ignore, with this element:
+/// each node up to a timestamp, called the horizon. It is an empty clear vector with this element:
 /// <code>
 /// stamp u64 | n u16 x { node varint | (stamp - horizon) varint } | { tag u8 | length varint, name } to the end
 /// </code>

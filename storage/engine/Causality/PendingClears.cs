@@ -37,6 +37,7 @@ internal sealed class PendingClears
     private StoredClears? _rows;
     private long _generations;
     private bool _needsSpill;
+    private bool _hasStored;
 
     private volatile bool _isEmpty = true;
     private volatile bool _mayHaveRanges;
@@ -46,9 +47,6 @@ internal sealed class PendingClears
     public bool MayHaveRanges => _mayHaveRanges;
 
     public bool IsEmpty => _isEmpty;
-
-    /// <summary>Whether the store has ever had any, so that older programs must refuse it.</summary>
-    public bool UsesStore { get; private set; }
 
     /// <summary>Whether a checkpoint has rows to delete.</summary>
     public bool HasObsoleteRows => _obsolete.Count > 0;
@@ -184,7 +182,7 @@ internal sealed class PendingClears
     /// <summary>All that the stored deletes of a partition cover; null if it has none.</summary>
     public VersionVector? StoredVectorOf(ushort partition)
     {
-        if (!UsesStore || IsEmpty)
+        if (!_hasStored || IsEmpty)
         {
             return null;
         }
@@ -302,10 +300,10 @@ internal sealed class PendingClears
     }
 
     /// <summary>Summarizes the stored ones, when the node opens.</summary>
-    public void Load(IStore store, bool usesStore)
+    public void Load(IStore store)
     {
-        (_rows, UsesStore) = (new StoredClears(store), usesStore);
-        foreach (PendingClear clear in usesStore ? _rows.In(0, Limits.Partitions) : [])
+        _rows = new StoredClears(store);
+        foreach (PendingClear clear in _rows.In(0, Limits.Partitions))
         {
             NoteStored(clear);
         }
@@ -431,7 +429,7 @@ internal sealed class PendingClears
     {
         ClearList list = ListFor(clear);
         list.Generation = list.Stored is null ? ++_generations : list.Generation;
-        (list.Stored, UsesStore) = (list.Stored?.Join(clear) ?? clear with { Name = [] }, true);
+        (list.Stored, _hasStored) = (list.Stored?.Join(clear) ?? clear with { Name = [] }, true);
     }
 
     private static bool CoversAny(VersionVector vector, Cell cell) =>

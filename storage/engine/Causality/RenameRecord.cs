@@ -17,8 +17,8 @@ namespace Marekvs.Storage.Engine.Causality;
 /// <param name="Dot">The new dot of the value or the elements.</param>
 internal sealed record RenameRecord(ushort Partition, byte[] Source, byte[] Destination, VersionVector Deleted, Dot Dot)
 {
-    /// <summary>Also its tag in <see cref="KindsInUse"/>.</summary>
-    public const byte Tag = KindsInUse.RenameTag;
+    /// <summary>Its tag in the journal.</summary>
+    public const byte Tag = 27;
 
     /// <summary>The writer's digest of the source before the entry, which may have other records too.</summary>
     public required ulong SourceDigest { get; init; }

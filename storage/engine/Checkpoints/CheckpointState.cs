@@ -8,7 +8,7 @@ namespace Marekvs.Storage.Engine.Checkpoints;
 /// <summary>
 /// What a checkpoint says of the node, under the meta key "state", written in one batch with the watermark.
 /// <code>
-/// version u32 = 6 to 13 | journal identity 16 | origin u32 | hash seed u64 | closed in good order u8
+/// version u32 = 14 | journal identity 16 | origin u32 | hash seed u64 | closed in good order u8
 /// | what it has applied and what it knows of others (see ReplicationState)
 /// </code>
 /// The applied vectors cover what lies before the watermark in the journal; records in the store may be newer, which
@@ -17,62 +17,25 @@ namespace Marekvs.Storage.Engine.Checkpoints;
 internal sealed record CheckpointState(
     Guid Identity, Origin Origin, ulong HashSeed, bool IsClean, byte[] Replication)
 {
-    private const uint Version = 6;
+    /// <summary>The only version that is written.</summary>
+    private const uint Version = 14;
 
-    /// <summary>Format 3 with paged values. It differs only in that older programs refuse it.</summary>
-    private const uint PagedVersion = 7;
-
-    /// <summary>The same with paged values that were renamed.</summary>
-    private const uint MovedVersion = 8;
-
-    /// <summary>The same with keys that were renamed in a cluster.</summary>
-    private const uint RestampVersion = 9;
-
-    /// <summary>The same with values that repair was bringing in parts.</summary>
-    private const uint IncomingVersion = 10;
-
-    /// <summary>The same with counter resets in rows of their own.</summary>
-    private const uint ResetVersion = 11;
-
-    /// <summary>The same with counters that were renamed in a cluster.</summary>
-    private const uint CounterRestampVersion = 12;
-
-    /// <summary>The same with pending deletes in rows of their own.</summary>
-    private const uint StoredClearVersion = 13;
-
-    /// <summary>Versions 4, 5 and 6 are data formats 1, 2 and 3.</summary>
+    /// <summary>Versions 4 and 5 are data formats 1 and 2.</summary>
     private const uint FirstVersion = 4;
+
+    /// <summary>Versions 6 to 13 are data format 3, whose rows need no conversion.</summary>
+    private const uint Format3Version = 6;
 
     /// <summary>Whether it was read from a store whose migration has not begun.</summary>
     public bool IsLegacy { get; private init; }
 
-    /// <summary>See <see cref="Resident.ValuePageRows.AreInUse"/>.</summary>
-    public bool HasPagedValues { get; init; }
-
-    /// <summary>See <see cref="Resident.ValuePageRows.HaveMoved"/>.</summary>
-    public bool HasMovedValues { get; init; }
-
-    /// <summary>See <see cref="Resident.HeadMoves.HasRestamps"/>.</summary>
-    public bool HasRestamps { get; init; }
-
-    /// <summary>See <see cref="Resident.ValuePageRows.HadIncoming"/>.</summary>
-    public bool HasIncomingValues { get; init; }
-
-    /// <summary>See <see cref="Resident.StoredResets.AreInUse"/>.</summary>
-    public bool HasStoredResets { get; init; }
-
-    /// <summary>See <see cref="Resident.HeadMoves.HasRestampedCounters"/>.</summary>
-    public bool HasRestampedCounters { get; init; }
-
-    /// <summary>See <see cref="Causality.PendingClears.UsesStore"/>.</summary>
-    public bool HasStoredClears { get; init; }
+    /// <summary>Whether it was read with a lower version than is written.</summary>
+    public bool IsOutdated { get; private init; }
 
     public void Write(RecordWriter writer)
     {
         writer.Clear();
-        writer.WriteUInt32(HasStoredClears ? StoredClearVersion : HasRestampedCounters ? CounterRestampVersion
-            : HasStoredResets ? ResetVersion : HasIncomingValues ? IncomingVersion
-            : HasRestamps ? RestampVersion : HasMovedValues ? MovedVersion : HasPagedValues ? PagedVersion : Version);
+        writer.WriteUInt32(Version);
         Identity.TryWriteBytes(writer.Reserve(16));
         writer.WriteUInt32(Origin.Value);
         writer.WriteUInt64(HashSeed);
@@ -87,10 +50,10 @@ internal sealed record CheckpointState(
         {
             var reader = new RecordReader(bytes);
             uint version = reader.ReadUInt32();
-            if (version is < FirstVersion or > StoredClearVersion)
+            if (version is < FirstVersion or > Version)
             {
                 throw new JournalException(
-                    $"The store was written by format version {version}; this program reads version {StoredClearVersion}. Use the program that wrote it.");
+                    $"The store was written by format version {version}; this program reads version {Version}. Use the program that wrote it.");
             }
 
             var identity = new Guid(reader.ReadBytes(16));
@@ -99,14 +62,8 @@ internal sealed record CheckpointState(
             bool isClean = reader.ReadByte() == 1;
             return new CheckpointState(identity, origin, seed, isClean, bytes[reader.Position..].ToArray())
             {
-                IsLegacy = version < Version,
-                HasPagedValues = version >= PagedVersion,
-                HasMovedValues = version >= MovedVersion,
-                HasRestamps = version >= RestampVersion,
-                HasIncomingValues = version >= IncomingVersion,
-                HasStoredResets = version >= ResetVersion,
-                HasRestampedCounters = version >= CounterRestampVersion,
-                HasStoredClears = version >= StoredClearVersion,
+                IsLegacy = version < Format3Version,
+                IsOutdated = version < Version,
             };
         }
         catch (RecordFormatException e)

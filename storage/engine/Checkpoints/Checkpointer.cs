@@ -87,11 +87,8 @@ internal sealed class Checkpointer
             }
 
             _state.Clears.WriteRows(_batch);
-            state = state with { HasPagedValues = _data.ValuePages.AreInUse, HasMovedValues = _data.ValuePages.HaveMoved };
-            state = state with { HasStoredResets = _data.Resets.AreInUse, HasRestampedCounters = _data.Moves.HasRestampedCounters };
-            (state with { HasRestamps = _data.Moves.HasRestamps, HasIncomingValues = _data.ValuePages.HadIncoming }).Write(_value);
+            state.Write(_value);
             _batch.Put(StorageKeys.State, _value.Written);
-            _batch.Put(StorageKeys.ValuesArePaged, []);
             _batch.Watermark = (ulong)watermark;
             _data.Subscriptions?.Seal(_value.Written, _batch);
             _data.Moves.Write(_batch);

@@ -42,8 +42,7 @@ internal sealed class NodeState(
             long position = watermark ?? journal.End;
             WaitForCalls();
             Clears.BeginCheckpoint();
-            var state = new CheckpointState(journal.Identity, origin, hashSeed, IsClosing, remembered.Write(own)) { HasStoredClears = Clears.UsesStore };
-            return (state, position);
+            return (new CheckpointState(journal.Identity, origin, hashSeed, IsClosing, remembered.Write(own)), position);
         }
     }
 

@@ -384,8 +384,7 @@ internal sealed class CallDeltas(CausalContext context, CallEffects effects)
     };
 
     private bool KeepsOrder(KeyEntry entry, RecordKind kind) =>
-        kind.InsertionOrderMax > 0 && (entry.Elements?.CountOf(kind.Tag) ?? 0) <= kind.InsertionOrderMax &&
-        effects.RefusalOf(KindsInUse.InsertionOrderTag) is null;
+        kind.InsertionOrderMax > 0 && (entry.Elements?.CountOf(kind.Tag) ?? 0) <= kind.InsertionOrderMax;
 
     /// <summary>Journals a delta and joins it into a record.</summary>
     private RecordState Join(
@@ -462,8 +461,7 @@ internal sealed class CallDeltas(CausalContext context, CallEffects effects)
     [MethodImpl(MethodImplOptions.NoInlining)]
     private int BeginRecord(KeyEntry entry, byte tag, ReadOnlySpan<byte> element)
     {
-        effects.Refusal ??= effects.RefusalOf(tag) ??
-            (StoredName.IsMarked(entry.Name) ? effects.RefusalOf(KindsInUse.NumberedTag) : null);
+        effects.Refusal ??= effects.RefusalOf(tag);
         return effects.BeginRecord(entry.Partition, entry.Name, tag, element);
     }
 

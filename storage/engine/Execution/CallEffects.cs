@@ -114,7 +114,7 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
     {
         bool repeatsKey = ReferenceEquals(name, _sharedName);
         EndKey();
-        if (data.LargeKeys.SharesName(name.Length, data.Kinds))
+        if (data.LargeKeys.SharesName(name.Length))
         {
             _sharedName = name;
         }

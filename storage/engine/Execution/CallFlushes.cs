@@ -88,22 +88,9 @@ internal sealed class CallFlushes(EngineCall call, KeyspaceData data, CausalCont
             call.Effects.CopyInstead!();
         }
 
-        if (!call.Needs.IsEmpty)
+        if (call.Needs.IsEmpty)
         {
-            return;
-        }
-
-        // Members of an old version know only FLUSHALL.
-        bool isKnown = data.Kinds.RefusalOf(KindsInUse.SpaceFlushTag) is null;
-        if (space is null || isKnown || IsOnlySpace(space.Value))
-        {
-            _flushes.Add(new Flush(deltas.ClearEverything(isKnown ? space : null), new(SuffixComparer.Instance)));
-        }
-        else
-        {
-            List<byte[]> names = [];
-            call.ScanKeys(cursor: 0, long.MaxValue, (name, _) => names.Add(name.ToArray()));
-            names.ForEach(name => call.Delete(call.Open(name)));
+            _flushes.Add(new Flush(deltas.ClearEverything(space), new(SuffixComparer.Instance)));
         }
     }
 
@@ -130,9 +117,6 @@ internal sealed class CallFlushes(EngineCall call, KeyspaceData data, CausalCont
             effects.AddToDigest(entry);
         }
     }
-
-    private bool IsOnlySpace(int space) =>
-        (call.IsAlone || (space == 0 && !data.Databases.HasSeveral)) && call.CountKeys(call.Database!.Value) == call.KeyCount;
 
     private sealed record Flush(PendingClear Clear, Dictionary<byte[], KeyEntry> Written);
 }

@@ -12,8 +12,7 @@ namespace Marekvs.Storage.Engine.Execution;
 internal sealed class CallRanges(EngineCall call, KeyspaceData data, CausalContext context, CallDeltas deltas, ElementVerbs verbs)
 {
     /// <summary>A replica may refuse a tombstone over counters, so that must be alone in its entry.</summary>
-    private bool MayBeGated =>
-        call is { Slicing: Slicing.Ranges, RunsCommands: false, Effects.Records: 0 } && data.Kinds.RefusalOf(KindsInUse.CounterTrimTag) is null;
+    private bool MayBeGated => call is { Slicing: Slicing.Ranges, RunsCommands: false, Effects.Records: 0 };
 
     /// <summary>The number of elements from which a removal is written as a range tombstone, or else runs in slices.</summary>
     public long ThresholdOf(KeyEntry entry, RecordKind order) => TombstoneThresholdOf(entry, order) ??
@@ -168,7 +167,7 @@ internal sealed class CallRanges(EngineCall call, KeyspaceData data, CausalConte
         long threshold = Math.Min(data.RangeSweeps.Threshold, 2 + (bytesMax / (elements.AverageBytes + LargeKeyLimits.RecordCost)));
         bool isPossible = elements.CountOf(order.Tag) >= threshold && call.Ticket is { AvoidsRangeTombstones: false } &&
             !call.Effects.Renames.Exists(rename => rename.HasMoved(elements)) &&
-            data.Kinds.RefusalOf(RangeTombstone.Tag) is null && entry.Doubt is null && (!elements.HasCounters || MayRemoveCounters(elements)) &&
+            !data.RangeSweeps.AreAvoided && entry.Doubt is null && (!elements.HasCounters || MayRemoveCounters(elements)) &&
             (data.Types.TypeOf(order.Tag)!.ElementsExpired is null || elements.CountOf(StorageKeys.ElementDeadlineTag) == 0) &&
             context.Presence.IsHeld(entry.Partition) && deltas.IsTidy(entry);
         return isPossible ? threshold : null;

@@ -19,16 +19,13 @@ internal sealed class CallRenames(
     /// <summary>Opens a key for writing.</summary>
     public required Func<Key, KeyEntry> ForWrite { private get; init; }
 
-    private bool MayWriteMore => data.Kinds.RefusalOf(KindsInUse.CompoundRenameTag) is null;
-
     /// <summary>Another call begins.</summary>
     public void Begin(CallTicket? ticket, bool runsCommands) => (_ticket, _runsCommands) = (ticket, runsCommands);
 
     /// <summary>See <see cref="Key.TryRename"/>. The destination's entry is null if it has none yet.</summary>
     public bool TryRename(Key source, KeyEntry from, Key destination, KeyEntry? to)
     {
-        bool isSoleWrite = !_runsCommands && effects.IsEmpty && !RenewedKinds(from).Any();
-        if (!(isSoleWrite || MayWriteMore) || !CanMove(from, call.StoredNameOf(destination), to))
+        if (!CanMove(from, call.StoredNameOf(destination), to))
         {
             return false;
         }
@@ -51,7 +48,7 @@ internal sealed class CallRenames(
     /// <returns>False if the value has to be written whole.</returns>
     public bool TryTakeOver(KeyEntry entry)
     {
-        if (context.Cluster.IsAlone || !MayWriteMore)
+        if (context.Cluster.IsAlone)
         {
             return false;
         }
@@ -95,7 +92,7 @@ internal sealed class CallRenames(
     private bool CanMove(KeyEntry source, byte[] name, KeyEntry? replaced)
     {
         if (_ticket is not { CopiesRenamedKeys: false } ticket || HasFlushed() || !context.Presence.IsHeld(source.Partition) ||
-            !ClusterRename.CanMove(data, source, name, _runsCommands) || !ClusterRename.CanDelete(data, source, context.Origin))
+            !ClusterRename.CanMove(data, source, name, _runsCommands) || !ClusterRename.CanDelete(source, context.Origin))
         {
             return false;
         }
@@ -112,7 +109,7 @@ internal sealed class CallRenames(
         NeedTombstones(replaced);
 
         // Peers check the keys as they were before the call, and would not know of the counters that it has reset.
-        return !needs.IsEmpty || (ClusterRename.CanDelete(data, replaced, context.Origin) && deltas.IsTidy(source) &&
+        return !needs.IsEmpty || (ClusterRename.CanDelete(replaced, context.Origin) && deltas.IsTidy(source) &&
             ClusterRename.AreReady(data, tombstones, source.Name, name, context.AppliedWith(source.Partition, deltas.Dot), context.Origin) &&
             !effects.Tombstones.Exists(record => (record.Entry == source || record.Entry == replaced) &&
                 (!tombstones.IsOfCollection(record.Suffix) || record.Entry.Elements is { HasCounters: true })));

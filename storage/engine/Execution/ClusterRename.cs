@@ -10,15 +10,14 @@ internal static class ClusterRename
 {
     /// <summary>Whether a key is large, and can move to a stored name.</summary>
     public static bool CanMove(KeyspaceData data, KeyEntry source, byte[] destination, bool isInTransaction) =>
-        data.Kinds.RefusalOf(RenameRecord.Tag) is null && IsMovable(data, source, isInTransaction) &&
+        IsMovable(data, source, isInTransaction) &&
         KeyspaceData.PartitionOf(destination) == source.Partition && StoredName.SpaceOf(destination) == StoredName.SpaceOf(source.Name);
 
     /// <summary>Whether the record can delete a key. It resets no counter, which only those of its writer can do without: nobody else
     /// continues their totals.</summary>
-    public static bool CanDelete(KeyspaceData data, KeyEntry? key, Origin writer) =>
+    public static bool CanDelete(KeyEntry? key, Origin writer) =>
         key is not ({ Value.HasCounter: true } or { Doubt: not null }) &&
-        (key?.Elements is not { HasCounters: true } elements ||
-            (data.Kinds.RefusalOf(KindsInUse.CounterRenameTag) is null && elements.CounterOrigins.AreAtMost(writer)));
+        (key?.Elements is not { HasCounters: true } elements || elements.CounterOrigins.AreAtMost(writer));
 
     /// <summary>Moves the content, for the writer, a peer or a replay. The move is announced to <see cref="HeadMoves"/>.</summary>
     public static void Apply(KeyspaceData data, RenamedTombstones tombstones, CallEffects effects, RenameRecord rename, KeyEntry source, KeyEntry destination)
@@ -61,7 +60,6 @@ internal static class ClusterRename
             return null;
         }
 
-        data.Moves.HasRestampedCounters |= source.Elements.HasCounters;
         effects.SwapElements(source, destination);
         effects.SetProvisionalDigest(destination, restamp.ProvisionalDigest);
         effects.SetRegister(destination, register);

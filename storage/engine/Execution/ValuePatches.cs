@@ -18,8 +18,7 @@ internal sealed class ValuePatches(
 
     /// <summary>See <see cref="Key.NeedsParts"/>.</summary>
     public static bool NeedsParts(KeyspaceData data, RecordKind kind, int length) =>
-        data.LargeKeys.IsLarge(length, data.Memory.BytesMax) && kind == data.Types.Single?.Kind && kind is { Merge: null, Test: null, Copy: null } &&
-        data.Kinds.RefusalOf(KindsInUse.PatchTag) is null;
+        data.LargeKeys.IsLarge(length, data.Memory.BytesMax) && kind == data.Types.Single?.Kind && kind is { Merge: null, Test: null, Copy: null };
 
     /// <returns>False when the whole has to be written.</returns>
     public bool TryPatch(KeyEntry entry, RecordKind kind, int offset, ReadOnlySpan<byte> bytes, PatchKind meaning)
@@ -61,8 +60,8 @@ internal sealed class ValuePatches(
         effects.PatchValue(entry, kind.Tag, value, patch);
     }
 
-    private bool TakesPatches(KeyEntry entry, RecordKind kind, out CellDot value) => entry.Value.TryGetLive(entry.Value.Dot, out value) &&
-        value.State != DotState.LiveUnion && kind is { Merge: null, Test: null } && effects.RefusalOf(KindsInUse.PatchTag) is null;
+    private static bool TakesPatches(KeyEntry entry, RecordKind kind, out CellDot value) => entry.Value.TryGetLive(entry.Value.Dot, out value) &&
+        value.State != DotState.LiveUnion && kind is { Merge: null, Test: null };
 
     private bool NeedsTakeOver(KeyEntry entry, PatchKind meaning) =>
         !IsSettled(entry) || (meaning == PatchKind.Text && entry.Value.Origin != context.Origin && !context.Cluster.IsAlone);

@@ -15,7 +15,6 @@ namespace Marekvs.Storage.Engine.Migration;
 /// <item>The remaining legacy rows are deleted, and then the cursor.</item>
 /// </list>
 /// A crash leaves a prefix of the batches, and the next start continues at its cursor. Journal and watermark are not touched.
-/// A store of format 3 has its large values paged, if an older version wrote them.
 /// </summary>
 /// <param name="data">The empty keyspace, with its object IDs loaded.</param>
 /// <param name="store">The store.</param>
@@ -54,19 +53,13 @@ internal sealed class StoreMigration(KeyspaceData data, IStore store, Action<lon
     /// <exception cref="StorageException">The store failed; the next start continues.</exception>
     public void Run(CheckpointState state)
     {
-        // While pages are written, a batch of other rows may be waiting.
-        var pager = new ValuePager(data, BatchBytes / 2, pages => LoadPages(pages, ref state));
         if ((state.IsLegacy ? _cursor : MigrationCursor.Find(store)) is { } cursor)
         {
-            ConvertFormat(state, cursor, pager);
-        }
-        else if (store.Get(StorageKeys.ValuesArePaged) is null)
-        {
-            PageLargeValues(pager);
+            ConvertFormat(state, cursor);
         }
     }
 
-    private void ConvertFormat(CheckpointState state, MigrationCursor cursor, ValuePager pager)
+    private void ConvertFormat(CheckpointState state, MigrationCursor cursor)
     {
         long started = _loggedAt = time.GetTimestamp();
         SortedSet<int> spaces = [];
@@ -80,7 +73,7 @@ internal sealed class StoreMigration(KeyspaceData data, IStore store, Action<lon
         logger.LogInformation(
             "Migrating the store to data format 3: {Done} of {Keys} keys done. Older versions cannot open it afterwards.", cursor.Keys, _totalKeys);
         Report();
-        Convert((long)state.HashSeed, pager);
+        Convert((long)state.HashSeed);
         DeleteBefore([LegacyLayout.End]);
         _batch.Delete(MigrationCursor.Row);
         Commit();
@@ -88,50 +81,6 @@ internal sealed class StoreMigration(KeyspaceData data, IStore store, Action<lon
         store.Flush();
         logger.LogInformation(
             "Migrated {Keys} keys to data format 3 in {Seconds:0.0} s.", _cursor.Keys, time.GetElapsedTime(started).TotalSeconds);
-    }
-
-    private void PageLargeValues(ValuePager pager)
-    {
-        var converter = new LargeValueConverter(store, pager, _batch, BatchBytes);
-        (long done, long duplicated, _totalBytes) = (0, 0, store.SizeBytes);
-        void report() => advance(Math.Min(done, _totalBytes), _totalBytes);
-        for (byte[]? next = [StorageKeys.LargeValues]; next is not null;)
-        {
-            next = converter.Fill(next);
-            if (pager.Bytes > 0)
-            {
-                (done, duplicated) = (done + pager.Bytes, duplicated + pager.Bytes);
-                pager.Flush();
-                data.Objects.Write(_batch);
-                Commit();
-                report();
-            }
-
-            if (duplicated > 0 && (next is null || duplicated >= _totalBytes / ReclaimSteps))
-            {
-                logger.LogInformation("Converting the large strings of an older version to pages: {Megabytes} MB done.", done >> 20);
-                duplicated = 0;
-                store.EndLoads();
-                store.Flush();
-                store.ReclaimDeleted();
-                Reclaim(report);
-            }
-        }
-    }
-
-    private void LoadPages(WriteBatch pages, ref CheckpointState state)
-    {
-        if (!state.HasPagedValues)
-        {
-            // Older programs have to refuse the store from now on.
-            var (version, row) = (new WriteBatch(), new RecordWriter());
-            (state = state with { HasPagedValues = true }).Write(row);
-            version.Put(StorageKeys.State, row.Written);
-            store.Commit(version);
-            data.ValuePages.AreInUse = true;
-        }
-
-        Load(pages);
     }
 
     private long CountKeys(SortedSet<int> spaces)
@@ -164,8 +113,10 @@ internal sealed class StoreMigration(KeyspaceData data, IStore store, Action<lon
         Commit();
     }
 
-    private void Convert(long hashSeed, ValuePager pager)
+    private void Convert(long hashSeed)
     {
+        // While pages are written, a batch of other rows may be waiting.
+        var pager = new ValuePager(data, BatchBytes / 2, Load);
         var converter = new BatchConverter(data, store, hashSeed, _batch, pager, BatchBytes);
         for (long duplicated = 0, size = _totalBytes; _cursor.Next[0] != LegacyLayout.End; Report())
         {
@@ -199,7 +150,7 @@ internal sealed class StoreMigration(KeyspaceData data, IStore store, Action<lon
             to = store.CanLoad ? end : EndOfStep(end);
             _batch.DeleteRange([LegacyLayout.Records], to);
             Commit();
-            Reclaim(Report);
+            Reclaim();
         }
     }
 
@@ -218,12 +169,12 @@ internal sealed class StoreMigration(KeyspaceData data, IStore store, Action<lon
         return end;
     }
 
-    private void Reclaim(Action report)
+    private void Reclaim()
     {
         store.Flush();
         while (!SpinWait.SpinUntil(() => !store.IsReclaiming, ReportInterval))
         {
-            report();
+            Report();
         }
     }
 

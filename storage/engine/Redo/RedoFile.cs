@@ -15,9 +15,6 @@ namespace Marekvs.Storage.Engine.Redo;
 /// body                  kind u8 | klen varint | stored name | content, see RedoFrameKind
 /// </code>
 /// The last mark belongs to no key. It is 2 if the command only removes data.
-/// Version 6 lacks the PatchBits and Amend operations, 5 also IncrementOnce, Target, and Prolong and Restore frames, 4 also Range frames,
-/// 3 also Update, and 2 also the operations on long values.
-/// "MKVREDO1" is also followed by 64 marks, without their number.
 /// </summary>
 internal sealed class RedoFile : IDisposable
 {
@@ -25,6 +22,7 @@ internal sealed class RedoFile : IDisposable
     public const string DraftExtension = ".redo-draft";
 
     private const int MagicBytes = 8;
+    private const int MarksAt = MagicBytes + sizeof(int);
     private const int MarksMin = 64;
     private const int FrameHeaderBytes = 8;
     private const byte FreesSpaceMark = 2;
@@ -32,16 +30,17 @@ internal sealed class RedoFile : IDisposable
     private readonly RecordWriter _frame = new(kept: Limits.LargeKeyBytes);
     private readonly Dictionary<byte[], int> _indexes = new(BytesComparer.Instance);
     private byte[] _marks = [];
-    private int _marksAt = MagicBytes + sizeof(int);
     private SafeFileHandle _file;
     private string _path;
 
     private RedoFile(string path, FileMode mode) => (_path, _file) = (path, OpenHandle(path, mode));
 
+    private static ReadOnlySpan<byte> Magic => "MKVREDO7"u8;
+
     /// <summary>The stored names of the keys, in the order of their first frames.</summary>
     public List<byte[]> Keys { get; } = [];
 
-    public long FirstFrame => _marksAt + _marks.Length;
+    public long FirstFrame => MarksAt + _marks.Length;
 
     public long Length { get; private set; }
 
@@ -134,7 +133,7 @@ internal sealed class RedoFile : IDisposable
 
     public void Sync()
     {
-        byte[] header = [.. "MKVREDO7"u8, .. new byte[sizeof(int)], .. _marks];
+        byte[] header = [.. Magic, .. new byte[sizeof(int)], .. _marks];
         BinaryPrimitives.WriteInt32LittleEndian(header.AsSpan(MagicBytes), _marks.Length);
         RandomAccess.Write(_file, header, 0);
         DiskSync.SyncFile(_file, _path);
@@ -154,7 +153,7 @@ internal sealed class RedoFile : IDisposable
     public void MarkDeleted(int key)
     {
         Volatile.Write(ref _marks[key], 1);
-        RandomAccess.Write(_file, [1], _marksAt + key);
+        RandomAccess.Write(_file, [1], MarksAt + key);
         DiskSync.SyncFile(_file, _path);
     }
 
@@ -172,13 +171,11 @@ internal sealed class RedoFile : IDisposable
 
     private void ReadHeader()
     {
-        Span<byte> header = stackalloc byte[_marksAt];
+        Span<byte> header = stackalloc byte[MarksAt];
         ReadExactly(header, 0);
-        bool countsMarks = header.StartsWith("MKVREDO"u8) && (char)header[MagicBytes - 1] is >= '2' and <= '7';
-        (_marksAt, int marks) = header.StartsWith("MKVREDO1"u8) ? (MagicBytes, MarksMin)
-            : (_marksAt, countsMarks ? BinaryPrimitives.ReadInt32LittleEndian(header[MagicBytes..]) : 0);
-        Require(marks >= MarksMin && marks < Length - _marksAt);
-        ReadExactly(_marks = new byte[marks], _marksAt);
+        int marks = header.StartsWith(Magic) ? BinaryPrimitives.ReadInt32LittleEndian(header[MagicBytes..]) : 0;
+        Require(marks >= MarksMin && marks < Length - MarksAt);
+        ReadExactly(_marks = new byte[marks], MarksAt);
     }
 
     private int IndexOf(byte[] key)

@@ -292,11 +292,6 @@ internal class SlicedCall(SliceServices services, SliceRunner slices, int[] spac
     {
         SlicedKey handle = HandleOf(key);
         Invariant.That(handle.IsReserved, "a sliced command writes only the keys that its descriptor names");
-        if (StoredName.IsMarked(handle.Name))
-        {
-            RequireInUse(KindsInUse.NumberedTag);
-        }
-
         return handle.Name;
     }
 

@@ -587,8 +587,7 @@ internal sealed class ChunkJoins(
     /// <summary>Paged payloads are left out: the journal or the store has them already.</summary>
     private void WriteRecord(ushort partition, ReadOnlySpan<byte> name, byte[] suffix, Cell joined)
     {
-        bool isSummary = suffix.Length == 1 && joined.Dots.Any(static dot => dot.Paged is not null) &&
-            (data.Kinds.RefusalOf(LargeValueRecord.Tag) is null || Find(partition, name)?.Incoming is not null);
+        bool isSummary = suffix.Length == 1 && joined.Dots.Any(static dot => dot.Paged is not null);
         int token = isSummary ? JournalEntry.BeginRecord(_body, partition, name, LargeValueRecord.Tag, default) : BeginRecord(partition, name, suffix);
         if (isSummary)
         {
@@ -604,7 +603,7 @@ internal sealed class ChunkJoins(
 
     /// <remarks>All records of an entry are of one key.</remarks>
     private int BeginRecord(ushort partition, ReadOnlySpan<byte> name, ReadOnlySpan<byte> suffix) => JournalEntry.BeginRecord(
-        _body, partition, name, suffix[0], RecordCheck.NameIn(data.Types, suffix), _body.Length > 0 && data.LargeKeys.SharesName(name.Length, data.Kinds));
+        _body, partition, name, suffix[0], RecordCheck.NameIn(data.Types, suffix), _body.Length > 0 && data.LargeKeys.SharesName(name.Length));
 
     private bool IsMine(ushort partition, Dot dot) => HasContext && context.IsApplied(partition, dot);
 

@@ -104,9 +104,6 @@ internal sealed class JournalReader(
         return range;
     }
 
-    public JournalRange ReadFlagged(long from, int bytesMax, PartitionSet wanted, RecordWriter entries) =>
-        wanted.IsAll ? Read(from, bytesMax, wanted, entries) : ReadAnew(from, bytesMax, wanted, entries, flagsPartial: true);
-
     public Task PrefetchAsync(long from, long until) => prefetches ? journal.PrefetchAsync(from, until) : Task.CompletedTask;
 
     public void Beat() => context.Clock.Tick();
@@ -117,7 +114,7 @@ internal sealed class JournalReader(
 
     public void Throttle(long position) => backlog.Throttle(position);
 
-    private JournalRange ReadAnew(long from, int bytesMax, PartitionSet wanted, RecordWriter entries, bool flagsPartial = false)
+    private JournalRange ReadAnew(long from, int bytesMax, PartitionSet wanted, RecordWriter entries)
     {
         Origin own = context.Origin;
         Stamp closed = context.ClosedStamp();
@@ -152,7 +149,7 @@ internal sealed class JournalReader(
                 return true;
             }
 
-            ReplicatedEntry.Write(entries, entry, wanted, flagsPartial);
+            ReplicatedEntry.Write(entries, entry, wanted);
             lastClosed = Stamp.Max(lastClosed, JournalEntry.ClosedOf(entry));
             return true;
         });

@@ -248,8 +248,6 @@ internal sealed class KeyCopies(
 
     public void ReportEvents(KeyEventKinds kinds, Action<KeyEvent, ushort> report) => events.Report(kinds, report);
 
-    public IReadOnlyList<byte[]> ListCopies(ushort partition) => [.. EnumerateCopies(partition)];
-
     public IEnumerable<byte[]> EnumerateCopies(ushort partition) => reader.Keys.Pass(partition, withBlank: true).Select(static key => key.Name);
 
     public bool TryDrop(ushort partition, ReadOnlySpan<byte> name)

@@ -16,8 +16,8 @@ namespace Marekvs.Storage.Engine.Replication;
 /// </summary>
 internal static class LargeValueRecord
 {
-    /// <summary>Also its tag in <see cref="KindsInUse"/>.</summary>
-    public const byte Tag = KindsInUse.ValuePartTag;
+    /// <summary>Its tag in the journal.</summary>
+    public const byte Tag = 28;
 
     private const byte Part = 0x10;
     private const byte Summary = 0x20;
@@ -30,7 +30,9 @@ internal static class LargeValueRecord
     public static bool IsTombstones(ReadOnlySpan<byte> record) => record is [Tombstones, ..];
 
     /// <summary>Whether a key's value is sent in these forms.</summary>
-    public static bool IsNeeded(KeyspaceData data, in RecordState value) => data.Kinds.RefusalOf(Tag) is null && HasLargeDot(data, value);
+    public static bool IsNeeded(KeyspaceData data, in RecordState value) =>
+        (value.Cell is not null || data.LargeKeys.IsSentInParts(value.Length, data.Memory.BytesMax)) &&
+        value.WithDots(static dot => dot).Dots.Any(dot => IsLarge(data, dot));
 
     /// <summary>Whether a dot of such a value is sent in parts.</summary>
     public static bool HasParts(KeyspaceData data, in CellDot dot) => dot.Paged is not null || IsLarge(data, dot);
@@ -127,10 +129,6 @@ internal static class LargeValueRecord
         RecordFormat.Require(stubs == omitted.Count, "a summary does not match its cell");
         return RecordCheck.Delta(data.Types, origins, data.Types.Single!.Kind.Tag, element: default, cell);
     }
-
-    private static bool HasLargeDot(KeyspaceData data, in RecordState value) =>
-        (value.Cell is not null || data.LargeKeys.IsSentInParts(value.Length, data.Memory.BytesMax)) &&
-        value.WithDots(static dot => dot).Dots.Any(dot => IsLarge(data, dot));
 
     private static bool IsLarge(KeyspaceData data, in CellDot dot) =>
         data.ValuePages.CanPage(dot) && data.LargeKeys.IsSentInParts(dot.Length, data.Memory.BytesMax);

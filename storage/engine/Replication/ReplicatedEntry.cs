@@ -46,7 +46,7 @@ internal readonly ref struct ReplicatedEntry
 
     /// <summary>Writes what an entry of the journal says of some partitions, and of all; nothing when that is nothing.
     /// It stays one unit. An entry without records says something of all: what is closed.</summary>
-    public static void Write(RecordWriter writer, ReadOnlySpan<byte> entry, PartitionSet wanted, bool flagsPartial = false)
+    public static void Write(RecordWriter writer, ReadOnlySpan<byte> entry, PartitionSet wanted)
     {
         if (wanted.IsAll)
         {
@@ -71,7 +71,7 @@ internal readonly ref struct ReplicatedEntry
             return;
         }
 
-        WriteHeader(writer, entry, bodyBytes, (uint)kept | (flagsPartial && kept < CountOf(entry) ? PartialFlag : 0));
+        WriteHeader(writer, entry, bodyBytes, (uint)kept | (kept < CountOf(entry) ? PartialFlag : 0));
         records = JournalEntry.Records(entry);
         while (records.MoveNext())
         {

@@ -152,13 +152,6 @@ internal struct BucketSums
         }
     }
 
-    /// <summary>Writes bucket 0, even if its sum is 0.</summary>
-    public readonly void WriteFirst(RecordWriter writer)
-    {
-        writer.WriteByte(0);
-        writer.WriteUInt64(Has(_isPresent, 0) ? _sums![0] : 0);
-    }
-
     private static bool Has(in Bitmap buckets, int bucket) => (buckets[bucket / WordBits] & (1UL << bucket)) != 0;
 
     private readonly int IndexOf(int bucket)

@@ -7,8 +7,8 @@ namespace Marekvs.Storage.Engine.Resident;
 /// <code>
 /// flags varint (1: some element is a counter, or once was) | n u8 | n x { tag u8, count varint } | digest u64 | payload bytes varint
 /// | under flag 2: a time before which no element expires, i64 | under flag 4: digest seed i64 | under flag 8: see Restamp
-/// | under flag 16: the origin of all counters, u32. Older programs ignore it, and drop it when they change the key.
-/// Flag 32 says that there are no rows of runs; older programs treat it likewise.
+/// | under flag 16: the origin of all counters, u32
+/// Flag 32 says that there are no rows of runs.
 /// </code>
 /// </summary>
 internal sealed record CollectionRow(

@@ -23,12 +23,6 @@ internal sealed class HeadMoves : ICallObstacle
     /// <summary>Whether some collection may have a <see cref="Collection.DigestSeed"/>, or the journal a move that peers could read.</summary>
     public bool HasMovedKeys { get; private set; }
 
-    /// <summary>Whether the store may have a <see cref="Restamp"/>, which older programs must refuse.</summary>
-    public bool HasRestamps { get; set; }
-
-    /// <summary>Whether one of those collections had counters.</summary>
-    public bool HasRestampedCounters { get; set; }
-
     /// <summary>Peers must not read the journal before this position.</summary>
     public long FirstForPeers { get; private set; }
 
@@ -58,7 +52,6 @@ internal sealed class HeadMoves : ICallObstacle
     {
         lock (_waiters)
         {
-            HasRestamps |= !_isCheckpointing;
             _hasRefusedPeer |= _isCheckpointing && isOfPeer;
             return TryAnnounce([partition]);
         }

@@ -40,8 +40,7 @@ internal readonly struct LargeKeyLimits(int? records, int? sentWholeBytes = null
     public static long ResetCostOf(KeyEntry key) => CostOf(key.Elements!) + (key.Elements!.Counts.Total * ResetNameCost(key.Name));
 
     /// <summary>Whether consecutive journal records share a key name. <see cref="RecordCost"/> covers a short one.</summary>
-    public bool SharesName(int nameBytes, KindsInUse kinds) =>
-        nameBytes > (records is null ? RecordCost : 0) && nameBytes <= Limits.RepeatedNameBytesMax && kinds.RefusalOf(KindsInUse.RepeatedKeyTag) is null;
+    public bool SharesName(int nameBytes) => nameBytes > (records is null ? RecordCost : 0) && nameBytes <= Limits.RepeatedNameBytesMax;
 
     public int SliceBytes(long memoryMax) =>
         (int)Math.Min(((records * RecordCost) ?? Limits.LargeKeyBytes) / SlicesPerLargeKey, Limits.WorkingBytes(memoryMax) / SlicesInWorkingMemory);

@@ -5,7 +5,7 @@ using Marekvs.Abstractions.Storage;
 namespace Marekvs.Storage.Engine.Resident;
 
 /// <summary>A watermark for the keys that arrived after their deadline, and for which the <see cref="TombstoneTable"/> had no room.
-/// It is stored as a u64 under the metadata key "late", which older programs ignore.</summary>
+/// It is stored as a u64 under the metadata key "late".</summary>
 internal sealed class LateDeadlines
 {
     private readonly Lock _lock = new();

@@ -12,6 +12,9 @@ internal sealed class RangeSweeps
     /// <summary>The number of elements from which a removal is written as a range tombstone.</summary>
     public int Threshold { get; init; } = int.MaxValue;
 
+    /// <inheritdoc cref="KeyspaceOptions.AvoidsRangeTombstones"/>
+    public bool AreAvoided { get; init; }
+
     /// <inheritdoc cref="Abstractions.Limits.CounterTrimQuietMilliseconds"/>
     public int QuietMilliseconds { get; init; }
 

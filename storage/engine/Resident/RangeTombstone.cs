@@ -16,7 +16,7 @@ namespace Marekvs.Storage.Engine.Resident;
 /// <param name="vector">What its writer had applied.</param>
 internal sealed class RangeTombstone(byte[] from, byte[] to, VersionVector vector)
 {
-    /// <summary>Its tag in the journal and in <see cref="KindsInUse"/>.</summary>
+    /// <summary>Its tag in the journal.</summary>
     public const byte Tag = 26;
 
     [ThreadStatic]

@@ -6,8 +6,8 @@ namespace Marekvs.Storage.Engine.Resident;
 /// <summary>
 /// The counts and the digest of the keys of one space in one partition: the unit that a flush drops. Guarded by the lock of the
 /// partition's shard. Its row in the store:
-/// <code>keys i64 | keys with deadline i64 | changed through u64 | flags u8 | [0 u8 | sequence u64 | 0 u8 | sum u64] | BucketSums</code>
-/// Older programs take the sequence for the sum of bucket 0, so the real sum follows it. Flag 4 is no longer used.
+/// <code>keys i64 | keys with deadline i64 | changed through u64 | flags u8 | [0 u8 | sequence u64] | BucketSums</code>
+/// Flag 4 is unused.
 /// </summary>
 internal sealed class Slice
 {
@@ -15,6 +15,7 @@ internal sealed class Slice
     private const byte SharesObjectsFlag = 2;
     private const byte SequenceFlag = 8;
     private const int FlagsAt = 24;
+    private const int SequenceAt = FlagsAt + 2;
 
     public long Keys;
     public long KeysWithDeadline;
@@ -68,9 +69,9 @@ internal sealed class Slice
     /// <summary>Makes a row valid beside another journal.</summary>
     public static void ClearSequence(Span<byte> row)
     {
-        if (row.Length > FlagsAt)
+        if (row.Length >= SequenceAt + sizeof(ulong) && (row[FlagsAt] & SequenceFlag) != 0)
         {
-            row[FlagsAt] &= unchecked((byte)~SequenceFlag);
+            row.Slice(SequenceAt, sizeof(ulong)).Clear();
         }
     }
 
@@ -100,7 +101,6 @@ internal sealed class Slice
             row.At(FlagsAt, 1)[0] |= SequenceFlag;
             row.WriteByte(0);
             row.WriteUInt64(Sequence);
-            Digest.WriteFirst(row);
         }
 
         Digest.Write(row, changedOnly);

@@ -7,7 +7,7 @@ namespace Marekvs.Storage.Engine.Resident;
 /// <summary>
 /// The keys under which the store holds everything, big-endian so that byte order is the wanted order.
 /// <code>
-/// 0x00 name                                        metadata: "state" (CheckpointState), "paged" (ValuesArePaged)
+/// 0x00 name                                        metadata: "state" (CheckpointState), "paged" (unused, in stores of format 3)
 /// 0x01 to 0x06                                     formats 1 and 2, see Migration
 /// 0x10 space u16 | hash u64 | key                  HeadRow; the hash begins with the partition, see KeyHash
 /// 0x11 space u16 | object ID u64 | suffix          an element (a Cell) of a collection that is too large for its head row;
@@ -68,9 +68,6 @@ internal static class StorageKeys
     public static ReadOnlySpan<byte> State => [MetaSpace, (byte)'s', (byte)'t', (byte)'a', (byte)'t', (byte)'e'];
 
     public static ReadOnlySpan<byte> LastObjectId => [Counters, (byte)'o'];
-
-    /// <summary>An empty row that each checkpoint writes: the large values of older versions have been converted to pages.</summary>
-    public static ReadOnlySpan<byte> ValuesArePaged => "\0paged"u8;
 
     /// <summary>The tables whose rows begin with a space.</summary>
     public static ReadOnlySpan<byte> TablesBySpace => [Heads, Elements, LargeValues, Slices, ValuePages];

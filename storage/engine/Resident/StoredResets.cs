@@ -18,11 +18,9 @@ internal sealed class StoredResets(
     private readonly ResetGroup[][] _groups = [.. Enumerable.Repeat<ResetGroup[]>([], Limits.Partitions)];
     private readonly List<ResetGroup> _saving = [];
     private long _unsavedBytes;
+    private bool _hasGroups;
 
     public IStore Store { get; private set; } = null!;
-
-    /// <summary>Whether the store has ever had any, so that older programs must refuse it.</summary>
-    public bool AreInUse { get; set; }
 
     /// <summary>Whether resets may leave the records of a partition. Those of a cached key go with that key instead.</summary>
     public Predicate<ushort> MayStore { get; set; } = static _ => false;
@@ -31,7 +29,7 @@ internal sealed class StoredResets(
     public Func<ushort, Origin, Stamp> ObsoleteThrough { get; set; } = static (_, _) => Stamp.Zero;
 
     /// <summary>Needs no lock.</summary>
-    public IEnumerable<ResetGroup> Groups => AreInUse ? _groups.SelectMany(static groups => groups) : [];
+    public IEnumerable<ResetGroup> Groups => _hasGroups ? _groups.SelectMany(static groups => groups) : [];
 
     public bool NeedsCheckpoint => Volatile.Read(ref _unsavedBytes) > Math.Min(UnsavedBytesMax, Limits.WorkingBytes(memoryMax()));
 
@@ -215,7 +213,7 @@ internal sealed class StoredResets(
         if (FindGroup(partition, origin) is not { } group)
         {
             group = new ResetGroup(partition, origin);
-            (_groups[partition], AreInUse) = ([.. _groups[partition], group], true);
+            (_groups[partition], _hasGroups) = ([.. _groups[partition], group], true);
         }
 
         return group;

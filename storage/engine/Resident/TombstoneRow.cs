@@ -3,8 +3,7 @@ using Marekvs.Abstractions.Crdt;
 namespace Marekvs.Storage.Engine.Resident;
 
 /// <summary>The row that says that a record has tombstones. Its value is empty, or a timestamp for one of the <see cref="StoredRemovals"/>.
-/// Older programs ignore the value, and load every row into their table. So that all of them do with <see cref="StoredDoubts"/>, the
-/// timestamp of those follows a zero one.</summary>
+/// In stores of format 3, the timestamp of one of the <see cref="StoredDoubts"/> follows a zero one.</summary>
 /// <param name="Partition">That of the key.</param>
 /// <param name="Name">The key.</param>
 /// <param name="Suffix">The record's place in the key.</param>
@@ -34,16 +33,9 @@ internal readonly record struct TombstoneRow(ushort Partition, byte[] Name, byte
     public void WriteValue(RecordWriter value)
     {
         value.Clear();
-        if (IsListed)
+        if (!IsListed)
         {
-            return;
+            value.WriteUInt64(Removed.Value);
         }
-
-        if (IsOfDoubt)
-        {
-            value.WriteUInt64(0);
-        }
-
-        value.WriteUInt64(Removed.Value);
     }
 }

@@ -12,15 +12,6 @@ internal sealed class ValuePageRows(KeyTypeCatalog types, ObjectIds ids, Action 
 
     public IStore? Store { private get; set; }
 
-    /// <summary>Whether this store has ever had a paged value, which older programs cannot read.</summary>
-    public bool AreInUse { get; set; }
-
-    /// <summary>The same for a value that has kept its rows under another name.</summary>
-    public bool HaveMoved { get; set; }
-
-    /// <summary>The same for <see cref="IncomingValues"/>.</summary>
-    public bool HadIncoming { get; set; }
-
     /// <summary>Whether a dot can be paged: joins of other dots compare or merge their payloads.</summary>
     public bool CanPage(in CellDot dot) =>
         dot.State is DotState.Live or DotState.LiveIfFirst && types.Single?.Kind is { Merge: null, Test: null };
@@ -111,7 +102,6 @@ internal sealed class ValuePageRows(KeyTypeCatalog types, ObjectIds ids, Action 
         });
         foreach ((Dot dot, PagedValue value) in entry.Incoming?.Values ?? [])
         {
-            HadIncoming = true;
             var incoming = new CellDot(dot.Origin, dot.Stamp, DotState.Live, default) { Paged = value };
             values.Add(WritePages(entry, incoming, before, batch, row) with { IsIncoming = true });
             paged.Add((value, value.Version, value.Length));
@@ -122,13 +112,11 @@ internal sealed class ValuePageRows(KeyTypeCatalog types, ObjectIds ids, Action 
             Delete(entry, old, batch);
         }
 
-        HaveMoved |= values.Exists(value => value.Home != entry.Hash);
         return values.Count + before.Length == 0 ? null : new SavedValues(RecordState.From(stubs), [.. values], paged);
     }
 
     private StoredValue WritePages(KeyEntry entry, in CellDot dot, StoredValue[] before, WriteBatch batch, RecordWriter row)
     {
-        AreInUse = true;
         var value = new StoredValue(dot.Dot, Home: 0, Id: 0, dot.Length, dot.PatchDigest);
         if (dot.Paged is null && Array.FindIndex(before, old => old with { Home = 0, Id = 0 } == value) is >= 0 and int unchanged)
         {

@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Cluster.Gossip.Membership;
 
@@ -9,15 +8,11 @@ namespace Marekvs.Cluster.Tests.Membership;
 [TestClass]
 public sealed class KindAgreementTests
 {
-    private const ulong Hash = 5;
-    private const ulong HashOfAll = 6;
-
     [TestMethod]
     [DataRow("Sb", "Sb", "Sb", "", DisplayName = "all know it")]
     [DataRow("Sb", "S", "Sb", "2", DisplayName = "one does not")]
-    [DataRow("Sb", "Sb", null, "3", DisplayName = "one of the first version does not")]
     [DataRow("Sb", "SB", "Sb", "", DisplayName = "one uses it already")]
-    public void Kind_IsTakenIntoUse_OnceAllKnowIt(string own, string second, string? third, string lacking)
+    public void Kind_IsTakenIntoUse_OnceAllKnowIt(string own, string second, string third, string lacking)
     {
         var kinds = new Kinds(own);
         KindAgreement.Settle(Map(own, second, third), kinds, unmet: 0, isSettled: true, static _ => 0);
@@ -51,18 +46,6 @@ public sealed class KindAgreementTests
     }
 
     [TestMethod]
-    public void Newcomer_ToNodesOfTheFirstVersion_UsesWhatTheyUse()
-    {
-        MemberMap map = Map("Sb", null);
-        map.Find(2)!.Set(MemberKey.Fingerprint, Bytes(HashOfAll));
-        var kinds = new Kinds("Sb");
-        Assert.IsFalse(KindAgreement.IsCompatible(map, map.Find(2)!));
-        KindAgreement.Settle(map, kinds, unmet: 0, isSettled: true, static _ => 0);
-
-        Assert.IsTrue(kinds.Known.All(kind => kind.IsInUse));
-    }
-
-    [TestMethod]
     [DataRow("S", "S", null, true)]
     [DataRow("Sb", "S", null, true, DisplayName = "it knows less than is used nowhere")]
     [DataRow("S", "Sb", null, true)]
@@ -88,8 +71,8 @@ public sealed class KindAgreementTests
         Assert.IsFalse(KindAgreement.IsCompatible(map, map.Find(2)!));
     }
 
-    /// <summary>Nodes 1, 2 and so on; null is one of the first version.</summary>
-    private static MemberMap Map(params string?[] members)
+    /// <summary>Nodes 1, 2 and so on.</summary>
+    private static MemberMap Map(params string[] members)
     {
         MemberRecord[] records = [.. members.Select((kinds, i) => Member((ushort)(i + 1), kinds))];
         var map = new MemberMap(records[0]);
@@ -97,24 +80,12 @@ public sealed class KindAgreementTests
         return map;
     }
 
-    private static MemberRecord Member(ushort number, string? kinds)
+    private static MemberRecord Member(ushort number, string kinds)
     {
         var record = new MemberRecord(number, 1);
         record.Set(MemberKey.State, [(byte)MemberState.Active]);
-        record.Set(MemberKey.Fingerprint, Bytes(Hash));
-        if (kinds is not null)
-        {
-            record.Set(MemberKey.Kinds, MemberKinds.Encode(new Kinds(kinds).Known));
-        }
-
+        record.Set(MemberKey.Kinds, MemberKinds.Encode(new Kinds(kinds).Known));
         return record;
-    }
-
-    private static byte[] Bytes(ulong hash)
-    {
-        byte[] bytes = new byte[8];
-        BinaryPrimitives.WriteUInt64LittleEndian(bytes, hash);
-        return bytes;
     }
 
     private sealed class Kinds(string letters) : IRecordKinds
@@ -124,8 +95,6 @@ public sealed class KindAgreementTests
             .. letters.Select(letter => new KnownRecordKind(
                 (byte)char.ToLowerInvariant(letter), $"{letter}", 100, char.IsUpper(letter))),
         ];
-
-        public ulong FingerprintOfAll => HashOfAll;
 
         /// <summary>The number in the last refusal.</summary>
         public string Lacking { get; private set; } = "";

@@ -1,4 +1,5 @@
 using System.Text;
+using Marekvs.Cluster.Gossip.Identity;
 using Marekvs.Cluster.Gossip.Membership;
 using Marekvs.Cluster.Gossip.Wire;
 
@@ -26,7 +27,7 @@ public sealed class MemberMapTests
         while (newcomer.Records.Count <= Count)
         {
             List<DigestLine> digest = newcomer.Digest(Room, _ => true, random, out bool isWhole);
-            foreach (MemberDelta delta in old.DeltasFor(new GossipBody(isWhole, digest, []), Room / 2, _ => true, random))
+            foreach (MemberDelta delta in old.DeltasFor(new GossipBody(Affiliation.None, isWhole, digest, []), Room / 2, _ => true, random))
             {
                 var record = new MemberRecord(delta.Number, delta.Generation);
                 Assert.IsTrue(record.Apply(delta));
@@ -47,7 +48,7 @@ public sealed class MemberMapTests
             map.Adopt(Node(number));
         }
 
-        var body = new GossipBody(IsWhole: false, [new DigestLine(50, 7, 0, 0)], []);
+        var body = new GossipBody(Affiliation.None, IsWhole: false, [new DigestLine(50, 7, 0, 0)], []);
 
         Assert.AreEqual(50, map.DeltasFor(body, Room, _ => true, new Random(1))[0].Number);
     }

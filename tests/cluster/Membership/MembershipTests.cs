@@ -31,7 +31,7 @@ public sealed class MembershipTests
         var cluster = new SimulatedCluster(seed: 1);
         cluster.Form(2);
 
-        cluster.Node(2).Protocol.Publish(MemberKey.Fingerprint, [1, 2, 3, 4, 5, 6, 7, 8], cluster.Now);
+        cluster.Node(2).Protocol.Publish(MemberKey.Kinds, MemberKinds.Encode([new KnownRecordKind(200, "extra", 2, IsInUse: true)]), cluster.Now);
         cluster.Run(60_000);
 
         Assert.IsTrue(cluster.Nodes.All(node => node.Log.Text.AsSpan().Count("exchanges no data") == 1));

@@ -61,7 +61,8 @@ public sealed class OwnGenerationsTests
     private static byte[] Life(MembershipProtocol protocol, ulong generation)
     {
         var writer = new RecordWriter();
-        GossipCodec.Write(writer, isWhole: false, [], [protocol.Self.DeltaAfter(0) with { Generation = generation }]);
+        MemberDelta life = protocol.Self.DeltaAfter(0) with { Generation = generation };
+        GossipCodec.Write(writer, new GossipBody(Affiliation.Legacy("test"), IsWhole: false, [], [life]));
         return writer.ToArray();
     }
 }

@@ -28,19 +28,12 @@ public sealed class RegionMembershipTests
     }
 
     [TestMethod]
-    public void BesideAnOldVersion_AllNodesFormOneRegion()
+    public void Regions_HaveTheirOwnOwners()
     {
         Start(1, "eu");
         Start(2, "us");
-        _cluster.Run(5000);
+        Start(3, "eu");
 
-        SimulatedNode old = Start(3, "");
-        old.Protocol.Retract(MemberKey.Region, _cluster.Now);
-        AssertRegions(",,");
-        Assert.AreEqual(3, _cluster.Node(1).Protocol.View.Owners.Width);
-        Assert.Contains("node 3 runs a version without regions", _cluster.Node(2).Log.Text);
-
-        Restart(3, "eu");
         AssertRegions("eu,us,eu");
         ClusterView view = _cluster.Node(1).Protocol.View;
         Assert.AreEqual((2, 1, 0), (view.Owners.Width, view.OwnersIn("us").Width, view.OwnersIn("other").Width));

@@ -8,18 +8,6 @@ namespace Marekvs.Cluster.Tests.Membership;
 public sealed class RemovalRefusalTests
 {
     [TestMethod]
-    public void Removal_WhileALiveNodeRunsAnOlderVersion_IsRefused()
-    {
-        var cluster = new SimulatedCluster(seed: 1);
-        cluster.Form(3);
-        cluster.Node(2).Protocol.Retract(MemberKey.Removals, cluster.Now);
-        cluster.Crash(cluster.Node(3));
-        cluster.Run(20_000);
-
-        Assert.StartsWith("ERR node 2 runs a version", cluster.Node(1).Protocol.Remove("3", partitionsAtRisk: 0, cluster.Now));
-    }
-
-    [TestMethod]
     public void Removals_UpToTheLimit_ReachANewNode_AndOneMoreIsRefused()
     {
         var cluster = new SimulatedCluster(seed: 1);

@@ -163,21 +163,6 @@ public sealed class ReadThroughTests
         Assert.IsFalse(sites.Copier.Holdings.IsDropping(partition));
     }
 
-    [TestMethod]
-    public async Task Fence_BesideEarlierVersions_DoesNotWaitForThem()
-    {
-        await using var sites = new Sites();
-        sites.Loses = (_, message) => MessageVersions.Of((MessageKind)message.Bytes[0]) > 1;
-        foreach (Site owner in (Site[])[sites.First, sites.Second])
-        {
-            sites.Part(sites.Copier, owner);
-            sites.Rejoin(sites.Copier, owner, version: 1);
-        }
-
-        sites.Copier.Keyspace.NoteWriteElsewhere(sites.Copier.Runner.Connection.Ticket, node: 1, position: 1, partition: null);
-        Assert.AreEqual(":1\r\n", sites.Run("MSETNX a 1 b 2"));
-    }
-
     /// <summary>The owner that tells of the key has not the write, nor does its vector cover it; and it never tells a node of its own.
     /// </summary>
     [TestMethod]

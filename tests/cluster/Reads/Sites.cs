@@ -72,12 +72,12 @@ internal sealed class Sites : IAsyncDisposable
     }
 
     /// <summary>Connects two nodes again.</summary>
-    public void Rejoin(Site one, Site other, byte version = MessageVersions.Own)
+    public void Rejoin(Site one, Site other)
     {
         _apart.Remove((one.Number, other.Number));
         _apart.Remove((other.Number, one.Number));
-        one.Conversations.Connect(other.Number, Now, version);
-        other.Conversations.Connect(one.Number, Now, version);
+        one.Conversations.Connect(other.Number, Now);
+        other.Conversations.Connect(one.Number, Now);
     }
 
     public void Advance(int milliseconds)

@@ -92,20 +92,5 @@ public sealed class ReplyWindowTests
         Assert.IsNull(Reserve(1, 100 * ReplyBytes));
     }
 
-    [TestMethod]
-    public void ReplyToAnOlderPeer_NeedsNoAcknowledgement()
-    {
-        Owner.Conversations.Disconnect(2);
-        Owner.Conversations.Connect(2, now: 2, MessageVersions.ReplyAcknowledgements - 1);
-        Sender.Send(1, Pop);
-        Sender.Send(1, Pop);
-        Site.Run(2, _sites);
-        Assert.IsNull(Reserve(3));
-
-        Owner.Protocol.Runs.End(Owner.Started[3], new byte[ReplyBytes], written: 0);
-
-        Assert.IsNull(Reserve(4));
-    }
-
     private Task? Reserve(int call, int bytes = ReplyBytes) => Owner.Started[call].Replies.Reserve(Owner.Started[call].Id, bytes);
 }

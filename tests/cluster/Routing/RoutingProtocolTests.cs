@@ -120,7 +120,7 @@ public sealed class RoutingProtocolTests
         sites[0].Conversations.Disconnect(3);
         sites[0].Conversations.Receive(2, CausalBarrier.WriteMet([3]), now: 0);
         sites[1].TakeIn(sites[2], 120);
-        sites[1].Send(1, Pop with { AfterOthers = [(3, 120)], RaisesFence = raisesFence });
+        sites[1].Send(1, Pop with { AfterOthers = [(3, 120)] });
         Site.Run(1, sites);
         Assert.IsEmpty(sites[0].Started);
 
@@ -133,17 +133,13 @@ public sealed class RoutingProtocolTests
     }
 
     [TestMethod]
-    [DataRow(100, MessageVersions.Own, false, DisplayName = "the third node has begun a new journal")]
-    [DataRow(120, (byte)4, false, DisplayName = "the owner is of an earlier version")]
-    [DataRow(120, (byte)6, true, DisplayName = "the owner would wait beside the fence")]
-    public void Run_WaitsForNoThirdNode_WhereItCannot(int takenIn, byte version, bool raisesFence)
+    public void Run_WaitsForNoThirdNode_ThatHasBegunANewJournal()
     {
         Site[] sites = Site.Cluster(1, 2, 3);
-        sites[1].Conversations.Connect(1, 0, version);
-        sites[1].TakeIn(sites[2], takenIn);
-        sites[1].Send(1, Pop with { AfterOthers = [(3, 120)], RaisesFence = raisesFence });
+        sites[1].TakeIn(sites[2], 100);
+        sites[1].Send(1, Pop with { AfterOthers = [(3, 120)] });
         Site.Run(1, sites);
-        Assert.IsFalse(sites[0].Started.Single().Command.RaisesFence);
+        Assert.HasCount(1, sites[0].Started);
     }
 
     [TestMethod]

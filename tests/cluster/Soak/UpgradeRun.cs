@@ -1,3 +1,4 @@
+using Marekvs.Abstractions.Cluster;
 using Marekvs.Cluster.Tests.Histories;
 using Marekvs.Testing;
 using Marekvs.Testing.Processes;
@@ -16,7 +17,7 @@ internal sealed class UpgradeRun(ProcessCluster cluster, TextWriter output)
         usage: ./dev.sh upgrade VERSION [full|sharded]
 
         Upgrades a fully replicated and a sharded cluster node by node under load, and checks the clients' history.
-        VERSION is a commit from 04a8984 on, or the path of its Marekvs.Host.dll. The exit code is 1 after a violation.
+        VERSION is a commit with the same peer protocol, or the path of its Marekvs.Host.dll. The exit code is 1 after a violation.
         """;
 
     private static readonly TimeSpan Beat = TimeSpan.FromMilliseconds(40);
@@ -40,10 +41,22 @@ internal sealed class UpgradeRun(ProcessCluster cluster, TextWriter output)
             (int nodes, Dictionary<string, string> settings) = layout == "full" ? (3, []) : (4, ProcessCluster.Partial);
             using ProcessCluster cluster =
                 await ProcessCluster.StartAsync(nodes, secret: "hush", settings, showsLogs: false, assembly: earlier, isPatient: true);
+            if (!HasOwnProtocol(cluster.Nodes[0]))
+            {
+                Console.Error.WriteLine($"{args[0]} does not speak peer protocol {PeerProtocol.Number}, so it cannot be upgraded node by node.");
+                return 2;
+            }
+
             hasPassed &= await new UpgradeRun(cluster, Console.Out).CheckAsync();
         }
 
         return hasPassed ? 0 : 1;
+    }
+
+    private static bool HasOwnProtocol(NodeProcess node)
+    {
+        using RespClient client = node.Connect();
+        return client.Call("INFO", "cluster").Text.Contains($"cluster_protocol:{PeerProtocol.Number}\r", StringComparison.Ordinal);
     }
 
     private static string? FindAssembly(string version)

@@ -13,7 +13,7 @@ public sealed class DatagramSealTests
     {
         byte[] datagram = Make("").Seal(GossipKind.Ack, B, [1, 2, 3]);
 
-        Assert.AreEqual("4D010340FC7D8D010000000000000000000000000000000100000000000000010203", Convert.ToHexString(datagram));
+        Assert.AreEqual("4D0E0340FC7D8D010000000000000000000000000000000100000000000000010203", Convert.ToHexString(datagram));
     }
 
     [TestMethod]
@@ -21,7 +21,7 @@ public sealed class DatagramSealTests
     {
         byte[] datagram = Make("hush").Seal(GossipKind.Ack, B, [1, 2, 3]);
 
-        Assert.AreEqual("4D018340FC7D8D010000000000000000000000000000000100000000000000010203" + "5017F4D4785B026CDA592F5E160BDDBE", Convert.ToHexString(datagram));
+        Assert.AreEqual("4D0E8340FC7D8D010000000000000000000000000000000100000000000000010203" + "CF493C742C7E156629CC352AB1124D45", Convert.ToHexString(datagram));
     }
 
     [TestMethod]

@@ -9,6 +9,8 @@ namespace Marekvs.Cluster.Tests.Wire;
 [TestClass]
 public sealed class GossipCodecTests
 {
+    private static readonly Affiliation Sender = new(AffiliationStage.Member, new ClusterId(5, 6));
+
     private static readonly DigestLine[] Digest = [new(1, 1_700_000_000_000, 300, 7), new(513, 5, 0, 0)];
 
     private static readonly MemberDelta[] Deltas =
@@ -27,7 +29,7 @@ public sealed class GossipCodecTests
         string hex = Convert.ToHexString(Encode());
 
         Assert.AreEqual(
-            "01" + "02" + "010080D095FFBC31AC0207" + "0102050000" +
+            "040506" + "01" + "02" + "010080D095FFBC31AC0207" + "0102050000" +
             "01" + "02000903060203" + "0100040201" + "06000500" + "02000601",
             hex);
     }
@@ -37,6 +39,7 @@ public sealed class GossipCodecTests
     {
         GossipBody body = GossipCodec.Read(Encode());
 
+        Assert.AreEqual(Sender, body.Affiliation);
         Assert.IsTrue(body.IsWhole);
         CollectionAssert.AreEqual(Digest, body.Digest.ToArray());
         MemberDelta delta = body.Deltas.Single();
@@ -65,7 +68,7 @@ public sealed class GossipCodecTests
     [DataRow("000000FF")]
     [DataRow("0000010200090906020000")]
     public void Read_AbsurdNumbers_Throws(string hex) =>
-        Assert.ThrowsExactly<RecordFormatException>(() => GossipCodec.Read(Convert.FromHexString(hex)));
+        Assert.ThrowsExactly<RecordFormatException>(() => GossipCodec.Read(Convert.FromHexString("040506" + hex)));
 
     /// <summary>Whatever arrives, the protocol neither fails nor grows beyond its bounds.</summary>
     [TestMethod]
@@ -78,7 +81,7 @@ public sealed class GossipCodecTests
         var options = new MembershipOptions { Number = 1, ClusterName = "test" };
         var protocol = new MembershipProtocol(
             options,
-            new ClusterIdentity(Affiliation.Legacy("test"), new IdentityOptions(), static _ => true, NullLogger.Instance),
+            new ClusterIdentity(Sender, new IdentityOptions(), static _ => true, NullLogger.Instance),
             new DatagramSeal(ClusterSecret.None, "test", () => 1), random, NullLogger.Instance, now: 1000);
         var seal = new DatagramSeal(ClusterSecret.None, "test", () => session++);
         List<OutgoingDatagram> outbox = [];
@@ -131,7 +134,7 @@ public sealed class GossipCodecTests
     private static byte[] Encode()
     {
         var writer = new RecordWriter();
-        GossipCodec.Write(writer, isWhole: true, Digest, Deltas);
+        GossipCodec.Write(writer, new GossipBody(Sender, IsWhole: true, Digest, Deltas));
         return writer.ToArray();
     }
 

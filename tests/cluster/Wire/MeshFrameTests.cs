@@ -28,7 +28,7 @@ public sealed class MeshFrameTests
         byte[] frames = Pack(compresses, message, [7]);
         foreach (int piece in (int[])[length < 2000 ? 1 : 5003, int.MaxValue])
         {
-            List<byte[]> messages = Read(frames, compresses, piece).Messages;
+            List<byte[]> messages = Read(frames, piece).Messages;
             Assert.HasCount(2, messages);
             Assert.IsTrue(messages[0].AsSpan().SequenceEqual(message) && messages[1] is [7]);
         }
@@ -45,7 +45,7 @@ public sealed class MeshFrameTests
         byte[] message = new Random(1).GetItems("abcd"u8, MeshFrames.FrameBytesMax);
         using var decompressor = new Decompressor();
         Assert.IsTrue(decompressor.Unwrap(Pack(compresses: true, message).AsSpan(12)).SequenceEqual(message));
-        CollectionAssert.AreEqual(message, Read(Sealed(Compressed(message)), decompresses: true).Messages.Single());
+        CollectionAssert.AreEqual(message, Read(Sealed(Compressed(message))).Messages.Single());
     }
 
     [TestMethod]
@@ -54,7 +54,7 @@ public sealed class MeshFrameTests
         const int Length = 4 * MeshFrames.FrameBytesMax;
         byte[] frames = Pack(compresses: false, new byte[Length]);
         long before = GC.GetAllocatedBytesForCurrentThread();
-        Read(frames, decompresses: false);
+        Read(frames);
         Assert.IsInRange(Length, Length * 5L / 2, GC.GetAllocatedBytesForCurrentThread() - before);
     }
 
@@ -77,13 +77,13 @@ public sealed class MeshFrameTests
         const int Frames = 40;
         int length = Frames / messages * MeshFrames.FrameBytesMax;
         byte[] frames = Pack(compresses: false, [.. Enumerable.Repeat(new byte[length], messages)]);
-        Assert.IsInRange(9, 10, Read(frames, decompresses: false).Turns, "about one for each MiB");
+        Assert.IsInRange(9, 10, Read(frames).Turns, "about one for each MiB");
     }
 
     [TestMethod]
     public void Stream_ThatEnds_IsToldOf()
     {
-        var reader = new FrameReader(decompresses: false);
+        var reader = new FrameReader();
         Assert.ThrowsExactly<EndOfStreamException>(() => reader.Add(0));
     }
 
@@ -109,7 +109,7 @@ public sealed class MeshFrameTests
     {
         byte[] frame = Compressed(new byte[2000]);
         BinaryPrimitives.WriteUInt32LittleEndian(frame.AsSpan(8), announced);
-        Refuse(Sealed(frame), decompresses: true);
+        Refuse(Sealed(frame));
     }
 
     [TestMethod]
@@ -122,16 +122,15 @@ public sealed class MeshFrameTests
         byte[] frame = [.. new byte[12], .. bomb];
         BinaryPrimitives.WriteInt32LittleEndian(frame.AsSpan(8), MeshFrames.FrameBytesMax);
         long before = GC.GetAllocatedBytesForCurrentThread();
-        Refuse(Sealed(frame), decompresses: true);
+        Refuse(Sealed(frame));
         Assert.IsLessThan(8 * 1024 * 1024, GC.GetAllocatedBytesForCurrentThread() - before);
     }
 
     [TestMethod]
     public void Frame_ThatIsNoCompressedOne_IsRefused()
     {
-        Refuse(Sealed([.. new byte[8], 1, 0, 0, 0, 1, 2, 3]), decompresses: true);
-        Refuse(Sealed([.. new byte[8], 1, 0]), decompresses: true);
-        Refuse(Sealed(Compressed(new byte[2000])), decompresses: false);
+        Refuse(Sealed([.. new byte[8], 1, 0, 0, 0, 1, 2, 3]));
+        Refuse(Sealed([.. new byte[8], 1, 0]));
     }
 
     [TestMethod]
@@ -141,15 +140,15 @@ public sealed class MeshFrameTests
         MeshFrames.WriteHeader(first, isCompressed: false, goesOn: true);
         byte[] next = new byte[8];
         MeshFrames.WriteHeader(next, isCompressed: false, goesOn: true);
-        Refuse([.. first, .. next, .. next], decompresses: false);
+        Refuse([.. first, .. next, .. next]);
     }
 
-    private static void Refuse(byte[] frames, bool decompresses) =>
-        Assert.ThrowsExactly<RecordFormatException>(() => Read(frames, decompresses));
+    private static void Refuse(byte[] frames) =>
+        Assert.ThrowsExactly<RecordFormatException>(() => Read(frames));
 
-    private static (List<byte[]> Messages, int Turns) Read(ReadOnlySpan<byte> frames, bool decompresses, int piece = int.MaxValue)
+    private static (List<byte[]> Messages, int Turns) Read(ReadOnlySpan<byte> frames, int piece = int.MaxValue)
     {
-        var reader = new FrameReader(decompresses);
+        var reader = new FrameReader();
         (List<byte[]> messages, int turns) = ([], 0);
         for (int count; !frames.IsEmpty; frames = frames[count..])
         {

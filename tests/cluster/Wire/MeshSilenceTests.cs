@@ -25,14 +25,13 @@ public sealed class MeshSilenceTests : IDisposable
     }
 
     [TestMethod]
-    [DataRow(MessageVersions.Own, false, 200, 5, DisplayName = "in the region")]
-    [DataRow(MessageVersions.Own, false, 10_000, 5, DisplayName = "this node is starved")]
-    [DataRow(MessageVersions.Own, false, 20, 45, DisplayName = "checks come in a burst")]
-    [DataRow(MessageVersions.Own, true, 200, 16, DisplayName = "in another region")]
-    [DataRow((byte)7, false, 200, 16, DisplayName = "a version without pings")]
-    public async Task SilentPeer_IsDisconnected_AfterSoManyChecks(byte version, bool isInOtherRegion, int intervalMs, int checks)
+    [DataRow(false, 200, 5, DisplayName = "in the region")]
+    [DataRow(false, 10_000, 5, DisplayName = "this node is starved")]
+    [DataRow(false, 20, 45, DisplayName = "checks come in a burst")]
+    [DataRow(true, 200, 16, DisplayName = "in another region")]
+    public async Task SilentPeer_IsDisconnected_AfterSoManyChecks(bool isInOtherRegion, int intervalMs, int checks)
     {
-        await ConnectAsync(version);
+        await ConnectAsync();
         for (int i = 0; i < checks; i++)
         {
             _connection.Send([1, 2]);
@@ -51,7 +50,7 @@ public sealed class MeshSilenceTests : IDisposable
     [TestMethod]
     public async Task Pings_AreSentInSilence_AreAnswered_AndKeepTheConnection()
     {
-        await ConnectAsync(MessageVersions.Own);
+        await ConnectAsync();
         byte[] ping = [MeshFrames.Ping];
         for (int i = 0; i < 10; i++)
         {
@@ -69,14 +68,14 @@ public sealed class MeshSilenceTests : IDisposable
     private async Task<byte[]> ReadAsync() =>
         (await MeshFrames.ReadAsync(_peer, MeshFrames.FrameBytesMax, CancellationToken.None).AsTask().WaitAsync(Eventually.Patience)).Bytes;
 
-    private async Task ConnectAsync(byte version)
+    private async Task ConnectAsync()
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
         var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         await socket.ConnectAsync(listener.LocalEndpoint);
         _peer = new NetworkStream(await listener.AcceptSocketAsync(), ownsSocket: true);
-        var hello = new MeshHello((byte)Lane.Prompt, Compresses: false, 2, Guid.Empty, 0, SecretProof.NewNonce(), "c") { Version = version };
+        var hello = new MeshHello((byte)Lane.Prompt, Compresses: false, 2, Guid.Empty, 0, SecretProof.NewNonce(), "c");
         _connection = new MeshConnection(
             new MeshStream(new NetworkStream(socket, ownsSocket: true), tls: null), hello, isOutgoing: true, compressesOnDemand: false,
             new MeshTraffic(), _time);

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
+using System.Text;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Cluster.Gossip.Identity;
 using Marekvs.Cluster.Gossip.Transport;
@@ -16,6 +17,11 @@ namespace Marekvs.Cluster.Tests.Wire;
 [TestClass]
 public sealed class MeshTransportTests
 {
+    /// <summary>Recorded from commit b0a3bbe.</summary>
+    private const string HelloOfProtocol13 =
+        "4D4B564D04001A010072F390E16F5FA0E049C0A391D30BFE19EC7F9769277F9F74" +
+        "4D4B5653434C494454F4BD8B101E86FA695C1CC56F9E9F318F93AF2D805A1F890474657374";
+
     private static readonly TimeSpan Patience = Eventually.Patience;
 
     [TestMethod]
@@ -204,26 +210,25 @@ public sealed class MeshTransportTests
     }
 
     [TestMethod]
-    public void Hello_OfAnotherClusterId_IsRefused_AndOneWithoutAnIdCountsAsLegacy()
+    public void Hello_OfAnotherClusterId_IsRefused()
     {
-        static string? mismatch(ClusterId own, byte[] theirNonce) => new MeshHello(0, false, 1, Guid.Empty, 7, MeshHello.NonceFor(own), "c")
-            .MismatchWith(MeshHello.Decode(new MeshHello(0, false, 2, Guid.Empty, 7, theirNonce, "c").Encode()));
-        var id = new ClusterId(5, 0);
+        var own = new MeshHello(0, false, 1, Guid.Empty, 7, SecretProof.NewNonce(), "c") { ClusterId = new ClusterId(5, 0) };
+        string? mismatch(ClusterId theirs) => own.MismatchWith(MeshHello.Decode((own with { Node = 2, ClusterId = theirs }).Encode()));
 
-        Assert.IsNull(mismatch(id, MeshHello.NonceFor(id)));
-        Assert.IsNull(mismatch(ClusterId.Legacy("c"), new byte[SecretProof.NonceBytes]));
-        Assert.AreEqual("its cluster ID is not this node's", mismatch(id, MeshHello.NonceFor(id with { Timeline = 1 })));
-        Assert.AreEqual("its cluster ID is not this node's", mismatch(id, new byte[SecretProof.NonceBytes]));
+        Assert.IsNull(mismatch(new ClusterId(5, 0)));
+        Assert.AreEqual("its cluster ID is not this node's", mismatch(new ClusterId(5, 1)));
+        Assert.AreEqual("its cluster ID is not this node's", mismatch(new ClusterId(6, 0)));
     }
 
     [TestMethod]
     public void Hello_Bytes_AreFrozen()
     {
-        var hello = new MeshHello(1, true, 513, new Guid(new byte[16]), 7, new byte[SecretProof.NonceBytes], "ab");
+        var hello = new MeshHello(1, true, 513, new Guid(new byte[16]), 7, new byte[SecretProof.NonceBytes], "ab") { ClusterId = new ClusterId(5, 6) };
         byte[] bytes = hello.Encode();
 
         Assert.AreEqual(
-            "4D4B564D" + "04" + "01" + "01" + "0102" + new string('0', 32) + "0700000000000000" + new string('0', 64) + "026162",
+            "4D4B564D" + "0E" + "01" + "01" + "0102" + new string('0', 32) + "0700000000000000" + new string('0', 64) + "026162" +
+            "0500000000000000" + "0600000000000000",
             Convert.ToHexString(bytes));
         Assert.AreEqual("ab", MeshHello.Decode(bytes).Cluster);
         Assert.ThrowsExactly<RecordFormatException>(() => MeshHello.Decode(bytes.AsSpan(0, bytes.Length - 1)));
@@ -231,13 +236,20 @@ public sealed class MeshTransportTests
     }
 
     [TestMethod]
-    public void Hello_TellsItsVersion_WhereTheFirstVersionReadsNothing()
+    [DataRow(HelloOfProtocol13, "14 and 13 or lower")]
+    [DataRow("4D4B564D0F", "14 and 15")]
+    public async Task Hello_OfAnotherProtocol_IsRefusedWithTheRemedy(string hex, string protocols)
     {
-        var hello = new MeshHello(0, false, 1, Guid.Empty, 7, new byte[SecretProof.NonceBytes], "c") { Version = 3 };
+        await using var site = new Site(2, secret: "");
+        using var client = new TcpClient();
+        await client.ConnectAsync(IPAddress.Loopback, site.Mesh.Port);
+        await client.GetStream().WriteAsync(MeshFrames.Wrap(Convert.FromHexString(hex)));
 
-        Assert.AreEqual(3, MeshHello.Decode(hello.Encode()).Version);
-        Assert.IsFalse(MeshHello.Decode(hello.Encode()).Compresses);
-        Assert.AreNotEqual(1, hello.Encode()[6], "the first version takes 1 for: it compresses");
+        byte[] answer = (await MeshFrames.ReadAsync(client.GetStream(), 1024, CancellationToken.None)).Bytes;
+
+        Assert.AreEqual(0, answer[0]);
+        Assert.Contains($"{protocols} cannot form one cluster: stop all nodes", Encoding.UTF8.GetString(answer));
+        Assert.Contains(protocols, Assert.ThrowsExactly<RecordFormatException>(() => MeshHello.Decode(Convert.FromHexString(hex))).Message);
     }
 
     private static async Task<TcpClient> OpenLaneAsync(Site site, byte lane)

@@ -127,20 +127,6 @@ public sealed class CounterTrimTests
     }
 
     [TestMethod]
-    public async Task Trim_BeforeAllMembersKnowIt_RemovesEachElement()
-    {
-        await using Sites sites = Filled(1, Settings with { NegotiatesKinds = true });
-        sites.A.Keyspace.Data.Kinds.Use([RangeTombstone.Tag]);
-
-        sites.A.Run("ZREMRANGEBYRANK k 0 19");
-        Assert.IsTrue(SweepsOf(sites.A).IsEmpty);
-
-        sites.A.Keyspace.Data.Kinds.Use([KindsInUse.CounterTrimTag]);
-        sites.A.Run("ZREMRANGEBYRANK k 0 19");
-        Assert.HasCount(1, SweepsOf(sites.A).All);
-    }
-
-    [TestMethod]
     [DataRow(1)]
     [DataRow(2)]
     [DataRow(3)]

@@ -6,7 +6,7 @@ namespace Marekvs.Storage.Engine.Tests.Replication;
 
 /// <summary>Leases of a node that holds nothing, on keys of one that holds everything. What is asked for is brought when
 /// the test says so.</summary>
-internal sealed class FakeLeases : IKeyLeases
+internal sealed class FakeLeases : StubLeases
 {
     private readonly KeyspaceRunner _copier;
     private readonly KeyspaceRunner _owner;
@@ -44,19 +44,17 @@ internal sealed class FakeLeases : IKeyLeases
     /// <summary>Whether sweeps spare all keys.</summary>
     public bool KeepsCopies { get; init; }
 
-    public IBlindWrites? BlindWrites { get; init; }
-
     private IReplica Owner => _owner.Keyspace;
 
     private IReplica Copier => _copier.Keyspace;
 
-    public bool IsLeased(ushort partition, ReadOnlySpan<byte> name) => _leased.Contains(Convert.ToHexString(name));
+    public override bool IsLeased(ushort partition, ReadOnlySpan<byte> name) => _leased.Contains(Convert.ToHexString(name));
 
-    public bool KeepsCopy(ushort partition, ReadOnlySpan<byte> name) => KeepsCopies;
+    public override bool KeepsCopy(ushort partition, ReadOnlySpan<byte> name) => KeepsCopies;
 
-    public void Bring(IReadOnlyList<KeyName> keys, Action done) => _asked.Enqueue((keys, done));
+    public override void FetchKeys(IReadOnlyList<KeyName> keys, FetchOptions options, Action done) => _asked.Enqueue((keys, done));
 
-    public Stamp SeenThrough(ushort partition) => Seen;
+    public override Stamp SeenThrough(ushort partition) => Seen;
 
     /// <summary>Runs a command at the copier, and brings what it asks for.</summary>
     public string Run(string line)

@@ -227,13 +227,13 @@ public sealed class KeyCopiesTests
             await sites.B.Keyspace.CheckpointAsync();
             foreach (KeyName key in (KeyName[])[Named("n"), Named("bag")])
             {
-                Assert.AreEqual(1, copies.ListCopies(key.Partition).Count);
+                Assert.HasCount(1, copies.EnumerateCopies(key.Partition));
                 Assert.IsTrue(copies.TryDrop(key.Partition, key.Name));
                 Assert.IsTrue(copies.DroppedThrough(key.Partition) > default(Abstractions.Crdt.Stamp));
             }
 
             await sites.B.Keyspace.CheckpointAsync();
-            Assert.AreEqual(0, copies.ListCopies(Named("n").Partition).Count);
+            Assert.IsEmpty(copies.EnumerateCopies(Named("n").Partition));
             leases.Lapse();
         }
 

@@ -261,20 +261,6 @@ public sealed class LargeValueRepairTests : IAsyncDisposable
     }
 
     [TestMethod]
-    public async Task BeforeAllMembersSupportParts_ValuesAreSentAndWrittenWhole()
-    {
-        await using var sites = new Sites(2, Settings with { NegotiatesKinds = true });
-        await WriteAsync(sites.A, Large);
-        byte[] whole = Read(sites.B, sites.A).Single();
-        Sites.Of(sites.B).Partitions.Join(Partition, whole, Sites.Of(sites.A).Partitions.AppliedIn(Partition));
-        long before = sites.B.Keyspace.Copies.End;
-        sites.B.Run("APPEND k tail");
-
-        Assert.IsGreaterThan(Length, whole.Length);
-        Assert.IsGreaterThan(Length, sites.B.Keyspace.Copies.End - before);
-    }
-
-    [TestMethod]
     public async Task DamagedChunk_IsRefusedOrHarmless()
     {
         await WriteAsync(A, Large);

@@ -416,20 +416,6 @@ public sealed class RangeTombstoneTests
     }
 
     [TestMethod]
-    public async Task Trim_BeforeAllMembersKnowRangeTombstones_RemovesEachElement()
-    {
-        await using var sites = new Sites(1, Settings with { NegotiatesKinds = true });
-        sites.A.Run("RPUSH k " + string.Join(' ', Enumerable.Range(0, Elements)));
-
-        Assert.AreEqual(Resp.Ok, sites.A.Run("LTRIM k 0 99"));
-        Assert.AreEqual(100, Resident(sites.A));
-
-        sites.A.Keyspace.Data.Kinds.Use([RangeTombstone.Tag]);
-        sites.A.Run("LTRIM k 0 9");
-        Assert.HasCount(1, SweepsOf(sites.A).All);
-    }
-
-    [TestMethod]
     [DataRow("", "q", 1)]
     [DataRow("qb", "qa", 1)]
     [DataRow("qa", "xb", 1)]

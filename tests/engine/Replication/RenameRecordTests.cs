@@ -163,29 +163,6 @@ public sealed class RenameRecordTests
     }
 
     [TestMethod]
-    [DataRow(false)]
-    [DataRow(true)]
-    public async Task Rename_BeforeAllMembersSupportIt_Copies(bool isInTransaction)
-    {
-        await using Sites sites = Filled(2, Settings with { NegotiatesKinds = true });
-        long before = sites.A.Keyspace.Copies.End;
-        if (isInTransaction)
-        {
-            sites.A.Keyspace.Data.Kinds.Use([KindsInUse.RenameTag]);
-            sites.A.Connection.RunTransaction([["RENAME", "{t}a", "{t}b"]]);
-        }
-        else
-        {
-            sites.A.Run("RENAME {t}a {t}b");
-        }
-
-        sites.PullAll();
-
-        Assert.IsGreaterThan(10 * Members, sites.A.Keyspace.Copies.End - before);
-        sites.AssertAll(Resp.Integer(Members), "ZCARD {t}b");
-    }
-
-    [TestMethod]
     [DataRow("{t}a")]
     [DataRow("{u}b")]
     public async Task Rename_OntoItselfOrIntoAnotherPartition_IsRefused(string destination)

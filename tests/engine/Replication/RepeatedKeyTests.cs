@@ -103,19 +103,6 @@ public sealed class RepeatedKeyTests
     }
 
     [TestMethod]
-    public async Task WideWrite_WhileAMemberIsTooOld_NamesTheKeyInEachRecord()
-    {
-        await using var sites = new Sites(1, new RunnerSettings { NegotiatesKinds = true });
-        sites.A.Connection.RunTransaction([AddAll]);
-        long end = Sites.Of(sites.A).Copies.End;
-        sites.A.Keyspace.Data.Kinds.Use([KindsInUse.RepeatedKeyTag]);
-        sites.A.Connection.RunTransaction([["DEL", Key], AddAll]);
-
-        Assert.IsGreaterThan(Members * Key.Length, end);
-        Assert.IsLessThan(3 * Key.Length, Sites.Of(sites.A).Copies.End - end);
-    }
-
-    [TestMethod]
     [DataRow(false)]
     [DataRow(true)]
     public async Task CounterResets_WhoseRowsExceedTheHeap_AreSliced(bool isInTransaction)

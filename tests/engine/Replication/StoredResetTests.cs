@@ -150,7 +150,6 @@ public sealed class StoredResetTests : IAsyncDisposable
         ((SortedStore)A.Store).FailsCommits = false;
         await A.Keyspace.CheckpointAsync();
         Assert.AreEqual(1000, Rows(A));
-        Assert.AreEqual(11, A.Store.Get(StorageKeys.State)![0], "older programs refuse the store");
 
         A.Cluster.StableThrough = static (_, now) => now;
         A.Cluster.IsActive = static (_, origin) => origin.Node != 3;

@@ -23,6 +23,8 @@ public sealed class StatusTests
         string info = client.Run("INFO everything");
         using JsonDocument status = JsonDocument.Parse(await node.Http.GetStringAsync("/status"));
 
+        Assert.AreEqual(14, status.RootElement.GetProperty("protocol").GetInt32());
+        Assert.Contains("\ncluster_protocol:14\r", info);
         foreach (StatusFact fact in StatusFacts.All)
         {
             string[] path = fact.Path.Split('.');

@@ -9,7 +9,7 @@ namespace Marekvs.Host.Tests.Cluster;
 public sealed class ClusterStatusTests
 {
     private const string Healthy =
-        "cluster_id:a marekvs_version:1 replicas:3 effective_rf_min:3 underreplicated_partitions:0 server_time_usec:1000000000000 " +
+        "cluster_id:a cluster_protocol:14 marekvs_version:1 replicas:3 effective_rf_min:3 underreplicated_partitions:0 server_time_usec:1000000000000 " +
         "member1:state=active,self=1 member2:state=active,peer_connected=1,peer_clock_ahead_seconds=0.1 " +
         "member3:state=active,peer_connected=1,peer_clock_ahead_seconds=0";
 
@@ -17,6 +17,8 @@ public sealed class ClusterStatusTests
     [DataRow("", "", 0, "", "Last backup: unknown")]
     [DataRow("member3:state=down,peer_silence_seconds=600", null, 2, "node_down", "last seen 10 min ago")]
     [DataRow("member3:state=down", "", 3, "node_isolated", "Node 3 is running")]
+    [DataRow("cluster_protocol_conflict:1", "", 3, "protocol_mismatch", "The log of node 1 has the address")]
+    [DataRow("member3:state=down", "cluster_protocol:15", 3, "protocol_mismatch", "Stop all nodes, upgrade them")]
     [DataRow("", null, 2, "node_not_checked", "could not be checked (WRONGPASS)")]
     [DataRow("member3:state=down", "cluster_id:b marekvs_version:2", 3, "id_mismatch", "Node 3 has cluster ID b")]
     [DataRow("member3:state=joining", "cluster_refusal:LOADING cluster_bootstrap_percent:41.5", 2, "node_joining", "has 41% of its")]

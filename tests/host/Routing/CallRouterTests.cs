@@ -300,7 +300,7 @@ public sealed class CallRouterTests
     {
         _router.OwnerOf[KeyAddress.PartitionOf("b"u8)] = 3;
         await using NodeRunner node = new(_router);
-        ((IReplica)node.Keyspace).Copies.UseFences(new OpenFences());
+        ((IReplica)node.Keyspace).Copies.UseFences(new StubLeases());
         MemoryConnection client = node.Connect();
         await client.SendAsync($"MULTI; BAG.TAKE a 0; BAG.PUT b x v; EXEC; MULTI; {second}; EXEC; ".Replace("; ", "\r\n", StringComparison.Ordinal));
         await WaitForAsync(() => _router.Calls.Count == 1);
@@ -430,14 +430,5 @@ public sealed class CallRouterTests
             patience.Token.ThrowIfCancellationRequested();
             await Task.Yield();
         }
-    }
-
-    private sealed class OpenFences : IKeyLeases
-    {
-        public bool IsLeased(ushort partition, ReadOnlySpan<byte> name) => true;
-
-        public void Bring(IReadOnlyList<KeyName> keys, Action done) => done();
-
-        public Stamp SeenThrough(ushort partition) => Stamp.Zero;
     }
 }

@@ -18,6 +18,8 @@ internal sealed class FakeRouter : ICommandRouter
 
     public IReadOnlyList<ushort> Peers { get; set; } = [];
 
+    public IReadOnlyList<ushort> RegionPeers => Peers;
+
     /// <summary>Commands that ran here for want of an owner.</summary>
     public int Local { get; private set; }
 
@@ -26,6 +28,8 @@ internal sealed class FakeRouter : ICommandRouter
 
     public ushort SoftOwnerOf(ushort partition, ushort except = 0) =>
         OwnerOf.TryGetValue(partition, out ushort owner) ? owner : Owners.FirstOrDefault(node => node != except);
+
+    public ushort CrossRegionCoordinatorOf(ushort partition, ushort except) => SoftOwnerOf(partition, except);
 
     public IRoutedCall Send(ushort node, RoutedCommand command)
     {

@@ -6,7 +6,7 @@ using Marekvs.Testing;
 
 namespace Marekvs.Host.Tests.Routing;
 
-/// <summary>The global coordinator, on the wire of protocol version 7. This node has the number 1.</summary>
+/// <summary>The global coordinator, on the wire. This node has the number 1.</summary>
 [TestClass]
 public sealed class GlobalCoordinatorTests
 {

@@ -64,14 +64,14 @@ public sealed class HandoffTests : IAsyncDisposable
     }
 
     [TestMethod]
-    [DataRow(true, DisplayName = "is of an earlier version")]
+    [DataRow(true, DisplayName = "refuses the request")]
     [DataRow(false, DisplayName = "counts as cut off")]
-    public async Task NewOwner_GoesOn_BesideANodeThat(bool isEarlier)
+    public async Task NewOwner_GoesOn_BesideANodeThat(bool refuses)
     {
         _router.Change(1, 2);
         MemoryConnection client = await TakeAsync("k");
         FakeCall question = await AskedAsync("yield");
-        if (isEarlier)
+        if (refuses)
         {
             question.Refuse();
         }

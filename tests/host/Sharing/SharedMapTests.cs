@@ -88,16 +88,16 @@ public sealed class SharedMapTests
     }
 
     [TestMethod]
-    public async Task OldNode_IsAskedAgain_UntilItKnowsTheQuestion()
+    public async Task BusyNode_IsAskedAgain_UntilItAnswers()
     {
         using var nodes = new SharingNodes();
-        nodes.Old.Add(2);
+        nodes.Busy.Add(2);
         SharedMap first = nodes.Start(1);
         SharedMap second = nodes.Start(2);
         await first.SetAsync("a", "1");
         Assert.AreEqual("", second.Show());
         nodes.Notice();
-        nodes.Old.Clear();
+        nodes.Busy.Clear();
         await Eventually.HoldsAsync("both have the same", () =>
         {
             nodes.Time.Advance(TimeSpan.FromSeconds(10));

@@ -17,8 +17,8 @@ internal sealed class SharingNodes : IDisposable
     /// <summary>Nodes that are cut off.</summary>
     public HashSet<ushort> Away { get; } = [];
 
-    /// <summary>Nodes that do not know such questions.</summary>
-    public HashSet<ushort> Old { get; } = [];
+    /// <summary>Nodes that refuse all questions.</summary>
+    public HashSet<ushort> Busy { get; } = [];
 
     /// <summary>Starts a node; one that was started before goes on with its files.</summary>
     public SharedMap Start(ushort number)
@@ -64,7 +64,11 @@ internal sealed class SharingNodes : IDisposable
     {
         public IReadOnlyList<ushort> Peers => [.. nodes._nodes.Keys.Where(node => nodes.AreConnected(self, node))];
 
+        public IReadOnlyList<ushort> RegionPeers => Peers;
+
         public ushort SoftOwnerOf(ushort partition, ushort except = 0) => self;
+
+        public ushort CrossRegionCoordinatorOf(ushort partition, ushort except) => self;
 
         public IRoutedCall Send(ushort node, RoutedCommand command) => new Call(node, AskAsync(node, command.Arguments));
 
@@ -81,7 +85,7 @@ internal sealed class SharingNodes : IDisposable
         {
             IPeerQuestions maps = nodes._nodes[node].Maps;
             byte[][] words = [.. RoutedArguments.Read(question)[0].Select(word => question.AsSpan(word.Offset, word.Length).ToArray())];
-            return nodes.AreConnected(self, node) && !nodes.Old.Contains(node) && await maps.AnswerAsync(words[1..]) is { } answer
+            return nodes.AreConnected(self, node) && !nodes.Busy.Contains(node) && await maps.AnswerAsync(words[1..]) is { } answer
                 ? new RoutedReply(RoutedEnd.Answered, answer, 0)
                 : new RoutedReply(RoutedEnd.NotRun, [], 0);
         }

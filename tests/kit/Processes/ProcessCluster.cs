@@ -211,9 +211,7 @@ public sealed class ProcessCluster : IDisposable
     private static string[] ActiveMembers(NodeProcess node) =>
         [.. Members(node).Where(member => member["state"] == "active").Select(member => $"{member["id"]} {member["incarnation"]}")];
 
-    /// <summary>The first version tells only who is connected.</summary>
-    private static long InStep(NodeProcess node) => FigureIn(Ask(node, "INFO", "cluster"), "cluster_members_in_step") ??
-        1 + Members(node).Count(member => member.GetValueOrDefault("peer_connected") == "1");
+    private static long InStep(NodeProcess node) => FigureIn(Ask(node, "INFO", "cluster"), "cluster_members_in_step") ?? 0;
 
     private static string Describe(NodeProcess node)
     {

@@ -45,7 +45,6 @@ public sealed class ValueMoveTests
         await (before == "GET a" ? node.Keyspace.CheckpointAsync() : node.CrashAsync());
         await node.ReopenAsync();
         Assert.IsEmpty(PageKeys(node).Except(pages));
-        Assert.AreEqual(8, node.Store.Get("\0state"u8)![0], "older programs refuse the store");
         AssertSameData(plain, node);
         await HeadMoveTests.AssertDigestsAsync(node);
         node.Run("DEL b c");

@@ -198,17 +198,6 @@ public sealed class BlindWriteTests
     }
 
     [TestMethod]
-    public void Write_BesideANodeOfAnEarlierVersion_AsksAnOwner()
-    {
-        using var mode = new LocalMode();
-        mode.Other.Version = 7;
-        mode.Cluster.Kill(mode.Other, backAfter: 100);
-        mode.Cluster.Settle();
-
-        Assert.IsFalse(mode.Send(mode.Writer, "SET $k v").GoOn());
-    }
-
-    [TestMethod]
     [DataRow(false)]
     [DataRow(true)]
     public void Delete_OfALargeCollection_MovesNoElements_AndLeavesNoTombstonesForThem(bool isCold)

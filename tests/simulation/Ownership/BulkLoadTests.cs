@@ -124,15 +124,6 @@ public sealed class BulkLoadTests : IDisposable
         AssertEnds();
     }
 
-    [TestMethod]
-    public void Peer_ThatCannotPause_EndsTheLoad()
-    {
-        Begin(Slow);
-        AwaitMiddle();
-        Newcomer.Replicator.Connect(Donor.Number, _cluster.Now, (byte)(MessageVersions.Of(MessageKind.Pause) - 1));
-        AssertEnds();
-    }
-
     private void Begin(ReplicationOptions replication, Keeping keeps = Keeping.Part, Action? before = null)
     {
         _cluster = new MovingCluster(MovingOptions.Hasty() with { Replication = replication }, replicas: 3);

@@ -114,9 +114,9 @@ internal sealed class MovingCluster(SimulationOptions options, int replicas, int
         node.IsHung = false;
     }
 
-    public SimulatedNode Add(Keeping? keeps = null, string region = "", byte version = MessageVersions.Own)
+    public SimulatedNode Add(Keeping? keeps = null, string region = "")
     {
-        var node = new SimulatedNode((ushort)(Nodes.Count + 1), options, _random, Now) { Keeps = keeps, Region = region, Version = version };
+        var node = new SimulatedNode((ushort)(Nodes.Count + 1), options, _random, Now) { Keeps = keeps, Region = region };
         Nodes.Add(node);
         _byNumber.Add(node.Number, node);
         _members.Add(new MovingMember(node, replicas, DownAfter));

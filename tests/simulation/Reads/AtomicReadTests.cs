@@ -110,22 +110,6 @@ public sealed class AtomicReadTests
         Assert.IsGreaterThan(0, reader.Reads!.Validator.Repairs);
     }
 
-    [TestMethod]
-    public void Read_BesideAnOlderNode_LocksAllNodes()
-    {
-        using var rig = new ShardedCluster(nodes: 4);
-        (SimulatedNode reader, SimulatedNode older) = (rig.Nodes[0], rig.Nodes[3]);
-        reader.Conversations.Disconnect(older.Number);
-        older.Conversations.Disconnect(reader.Number);
-        reader.Conversations.Connect(older.Number, rig.Cluster.Now, version: 7);
-        older.Conversations.Connect(reader.Number, rig.Cluster.Now, version: 7);
-        rig.Cluster.Run(4000);
-
-        rig.Run(reader, $"MGET {string.Join(' ', rig.Keys(2, "k", reader, older))}");
-
-        Assert.AreEqual(3, rig.Traffic.Messages(flow => flow.Kind == MessageKind.Fence));
-    }
-
     private static void WriteAtEveryStep(ShardedCluster rig, Func<long, string[]> transaction)
     {
         var writer = new SteppedClient(rig.Nodes[1]);

@@ -86,22 +86,6 @@ public sealed class ModuleQueryTests : IDisposable, IQueryHandler
     }
 
     [TestMethod]
-    public void OlderNodes_AreAvoided_AndOtherwiseNamed()
-    {
-        Downgrade(_cluster.Nodes[1]);
-        CollectionAssert.AreEquivalent(_keys, Find(First, "red"));
-        Downgrade(_cluster.Nodes[2]);
-        Assert.StartsWith("ERR node 2 runs an older version", Assert.ThrowsExactly<QueryException>(() => Find(First, "red")).Message);
-
-        void Downgrade(SimulatedNode node)
-        {
-            node.Version = (byte)(MessageVersions.Of(MessageKind.ModuleSurvey) - 1);
-            _cluster.Stop(node, backAfter: 100);
-            _cluster.Settle(withCopies: true);
-        }
-    }
-
-    [TestMethod]
     public void FailureOnOneNode_FailsTheQuery()
     {
         Assert.AreEqual("ERR node 1 has no module that answers 'none' queries", ErrorOf("none"));

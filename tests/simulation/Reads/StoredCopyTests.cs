@@ -75,7 +75,7 @@ public sealed class StoredCopyTests : IDisposable
         var outbox = new Queue<Outgoing>();
         var sources = new LeaseSources(_replica, _options, new ReplicaChoice(_options, _table), _node.Keeper);
         sources.Follow(_node.View);
-        sources.Of(1).Connect(now: 0, MessageVersions.Own);
+        sources.Of(1).Connect(now: 0);
         var questions = new OwnerQuestions(_replica, _options, outbox, sources, _node.Keeper, _node.Replicator.Barrier, static () => { })
         {
             TryGiveUp = static (_, _) => throw new AssertFailedException("the owner is there"),
@@ -123,6 +123,10 @@ public sealed class StoredCopyTests : IDisposable
 
         public long End => 0;
 
+        public long LockRefusals => 0;
+
+        public KeyEventKinds WantedEvents => KeyEventKinds.None;
+
         public void Arrive()
         {
             Coming.ForEach(kept => kept.Arrive());
@@ -145,13 +149,59 @@ public sealed class StoredCopyTests : IDisposable
 
         public CopyWrites WrittenIn(ushort partition) => default;
 
-        public IReadOnlyList<byte[]> ListCopies(ushort partition) => [];
+        public bool MayDrop(ushort partition, ReadOnlySpan<byte> name) => true;
+
+        public bool TryLock(ushort? partition) => true;
+
+        public IDisposable? Freeze(ushort partition) => null;
+
+        public bool IsLarge(KeyName key) => false;
+
+        public IEnumerable<byte[]> EnumerateCopies(ushort partition) => [];
+
+        public Task<bool> TrimAsync(KeyName key, Func<bool> isWanted, Action done) => Task.FromResult(false);
+
+        public void Unlock(ushort? partition)
+        {
+        }
+
+        public void CancelDrop(KeyName key)
+        {
+        }
 
         public long ReadChanges(long from, long bytesMax, ChangeTaker take) => throw new NotSupportedException();
 
-        public Task ReadAhead(ushort partition, byte[] name, byte[] from, int bytesMax, Action arrived) => throw new NotSupportedException();
+        public Task ReadAhead(ushort partition, byte[] name, byte[] from, int bytesMax, Action arrived) =>
+            throw new NotSupportedException();
 
         public void ReadRecord(ushort partition, ReadOnlySpan<byte> name, ReadOnlySpan<byte> record, RecordWriter chunk) =>
             throw new NotSupportedException();
+
+        public void ReportOvertaken(ChangeTaker take) => throw new NotSupportedException();
+
+        public PartitionSet TakeOvertaken(IReadOnlyList<Origin> writers) => throw new NotSupportedException();
+
+        public IReadOnlyList<byte[]> ReadEarlyDeletes(ushort partition, ReadOnlySpan<byte> name) => throw new NotSupportedException();
+
+        public void FetchGlanced(ReadOnlySpan<byte> bytes, ReadOnlySpan<Range> names) => throw new NotSupportedException();
+
+        public Stamp? ReadGlanced(ReadOnlySpan<byte> name, bool isReplaced, Origin asker, RecordWriter record) =>
+            throw new NotSupportedException();
+
+        public Task? LoadGlanced(IReadOnlyList<byte[]> names) => throw new NotSupportedException();
+
+        public bool AdmitGlanced(ReadOnlySpan<byte> record) => throw new NotSupportedException();
+
+        public bool HasLargeValue(KeyName key) => throw new NotSupportedException();
+
+        public Task<KeyListing?> ListAsync(KeyQuery query, Action arrived) => throw new NotSupportedException();
+
+        public void UseFences(IKeyLeases? fences) => throw new NotSupportedException();
+
+        public void UseLeases(IKeyLeases leases) => throw new NotSupportedException();
+
+        public void Notify(KeyEvent happened) => throw new NotSupportedException();
+
+        public void ReportEvents(KeyEventKinds kinds, Action<KeyEvent, ushort> report) => throw new NotSupportedException();
     }
 }

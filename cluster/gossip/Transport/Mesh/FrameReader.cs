@@ -8,8 +8,7 @@ namespace Marekvs.Cluster.Gossip.Transport.Mesh;
 /// before nor after it is decompressed, and no message longer than <see cref="MeshFrames.MessageBytesMax"/>.</summary>
 /// <remarks>It is handed what was received and waits for nothing: each layer of awaits would be paid for with every message.
 /// </remarks>
-/// <param name="decompresses">Whether the peer may compress.</param>
-internal sealed class FrameReader(bool decompresses)
+internal sealed class FrameReader
 {
     private const int LengthBytes = 4;
 
@@ -137,9 +136,9 @@ internal sealed class FrameReader(bool decompresses)
 
     private byte[] Decompress(byte[] frame)
     {
-        if (!decompresses || frame.Length < LengthBytes)
+        if (frame.Length < LengthBytes)
         {
-            throw new RecordFormatException("unexpected compressed frame");
+            throw new RecordFormatException("a compressed frame is cut short");
         }
 
         uint length = BinaryPrimitives.ReadUInt32LittleEndian(frame);

@@ -47,8 +47,7 @@ internal sealed class MeshConnection : IDisposable
         MeshStream stream, MeshHello peer, bool isOutgoing, bool compressesOnDemand, MeshTraffic traffic, TimeProvider time)
     {
         (_stream, Node, Lane, IsOutgoing, _traffic, _time) = (stream, peer.Node, peer.Lane, isOutgoing, traffic, time);
-        Version = peer.Version;
-        _reader = new FrameReader(peer.Compresses || Version >= MessageVersions.Regions)
+        _reader = new FrameReader
         {
             OnFrame = () => Volatile.Write(ref _heardAt, _time.GetTimestamp()),
         };
@@ -74,9 +73,6 @@ internal sealed class MeshConnection : IDisposable
 
     public bool IsEncrypted => _stream.IsEncrypted;
 
-    /// <summary>See <see cref="MeshHello.Version"/>.</summary>
-    public byte Version { get; }
-
     /// <summary>Milliseconds since 1970.</summary>
     public long CreatedAt { get; }
 
@@ -89,10 +85,8 @@ internal sealed class MeshConnection : IDisposable
     /// <summary>Weight of the messages that wait.</summary>
     public long QueuedBytes => Volatile.Read(ref _queuedBytes);
 
-    private bool AnswersPings => Version >= MessageVersions.Regions;
-
-    /// <summary>Compresses regardless of the link's load, if the peer can decompress.</summary>
-    public void CompressAlways(bool isOn) => _compressesAlways = isOn && (_compresses || Version >= MessageVersions.Regions);
+    /// <summary>Compresses regardless of the link's load.</summary>
+    public void CompressAlways(bool isOn) => _compressesAlways = isOn;
 
     /// <summary>Queues a message.</summary>
     public void Send(byte[] message) => SendTogether([message]);
@@ -141,7 +135,7 @@ internal sealed class MeshConnection : IDisposable
         (long now, long heardAt) = (_time.GetTimestamp(), Volatile.Read(ref _heardAt));
         (bool hasHeard, TimeSpan elapsed, _watchedAt) = (heardAt > _watchedAt, _time.GetElapsedTime(_watchedAt, now), now);
         bool isShort = deadAfter < SilenceWatch.KeepAliveTimeout;
-        bool pings = isShort && !isInOtherRegion && AnswersPings && Lane == (byte)Wire.Lane.Prompt;
+        bool pings = isShort && !isInOtherRegion && Lane == (byte)Wire.Lane.Prompt;
         TimeSpan timeout = isShort && !pings ? SilenceWatch.KeepAliveTimeout : deadAfter;
         bool isSilent = pings ? _silenceWatch.HasTimedOut(hasHeard, elapsed, timeout) : _time.GetElapsedTime(heardAt, now) > timeout;
 
@@ -195,7 +189,7 @@ internal sealed class MeshConnection : IDisposable
                 _reader.Add(await _stream.Stream.ReadAsync(_reader.Room, _end.Token));
                 while (_reader.Take(expect) is { } message)
                 {
-                    if (message is [MeshFrames.Ping] && AnswersPings)
+                    if (message is [MeshFrames.Ping])
                     {
                         Send([]);
                     }

@@ -70,6 +70,11 @@ internal sealed class MeshHandshake(SecretProof proof)
         Stream stream, Func<byte, MeshHello> ownFor, Func<MeshHello, string?> admit, CancellationToken cancellation)
     {
         byte[] heard = await ReadAsync(stream, cancellation);
+        if (MeshHello.ProtocolMismatchOf(heard) is { } mismatch)
+        {
+            await SayAsync(stream, mismatch, [], cancellation);
+        }
+
         MeshHello other = MeshHello.Decode(heard);
         MeshHello own = ownFor(other.Lane);
         byte[] said = own.Encode();

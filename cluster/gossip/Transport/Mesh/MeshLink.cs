@@ -17,9 +17,6 @@ internal sealed class MeshLink(ushort node, IMeshSink sink)
 
     public ushort Node => node;
 
-    /// <summary>Which version of the messages the other end speaks.</summary>
-    public byte Version => Connections.Max(connection => connection.Version);
-
     /// <summary>Whether all lanes have opened.</summary>
     public bool IsWhole => _whole.Task.IsCompleted;
 
