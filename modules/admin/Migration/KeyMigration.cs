@@ -175,8 +175,7 @@ internal sealed class KeyMigration(MigrateOptions options, ICallSequence calls, 
         long left = key.Deadline == Cell.NoDeadline ? 0 : Math.Max(1, key.Deadline - call.Now);
         return
         [
-            .. MigrationTarget.Arguments(
-                target.MayAsk ? [.. "RESTORE-ASKING"u8] : [.. "RESTORE"u8], key.Name.ToArray(), Encoding.ASCII.GetBytes(left.ToString(CultureInfo.InvariantCulture))),
+            .. MigrationTarget.Arguments(target.RestoreCommand, key.Name.ToArray(), Encoding.ASCII.GetBytes(left.ToString(CultureInfo.InvariantCulture))),
             _dumps[^1].Bytes,
             .. replaces ? MigrationTarget.Arguments([[.. "REPLACE"u8]]) : [],
         ];

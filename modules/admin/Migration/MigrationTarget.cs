@@ -30,6 +30,8 @@ internal sealed class MigrationTarget(MigrateOptions options, INodeTls tls, Time
     /// <summary>Whether keys are sent with RESTORE-ASKING, which a node of a Redis Cluster also accepts for a slot that it is importing.</summary>
     public bool MayAsk { get; init; }
 
+    public byte[] RestoreCommand => MayAsk ? [.. "RESTORE-ASKING"u8] : [.. "RESTORE"u8];
+
     /// <summary>Arguments are seekable streams, because a dump may be in a file.</summary>
     public static Stream[] Arguments(params byte[][] words) => Array.ConvertAll(words, static Stream (word) => new MemoryStream(word));
 

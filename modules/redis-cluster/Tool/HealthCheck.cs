@@ -23,6 +23,12 @@ internal sealed class HealthCheck(ClusterSnapshot cluster, TimeSpan backupAgeMax
 
     private IEnumerable<Finding> CheckMembership(ClusterNode node)
     {
+        if (node.Seen is null && HasProtocolConflict(cluster.Entry))
+        {
+            // It may be running with the other protocol, and then must be neither replaced nor removed.
+            yield break;
+        }
+
         if (cluster.HasOtherId(node))
         {
             yield return new(Critical, "id_mismatch", $"Node {node.Id} has cluster ID {node.Info!["cluster_id"]}, so it exchanges no data with this cluster.",
@@ -130,7 +136,7 @@ internal sealed class HealthCheck(ClusterSnapshot cluster, TimeSpan backupAgeMax
 
     private IEnumerable<Finding> CheckProtocols()
     {
-        ClusterNode[] refusing = [.. cluster.Answering.Where(node => node.Info!.Number("cluster_protocol_conflict") > 0)];
+        ClusterNode[] refusing = [.. cluster.Answering.Where(node => HasProtocolConflict(node.Info!))];
         ClusterNode[] others = [.. cluster.Answering.Where(SpeaksOtherProtocol)];
         string? evidence = others.Length > 0 ? $"It differs between {Units.Nodes(others)} and the node that was queried"
             : refusing.Length > 0 ? $"The log of {Units.Nodes(refusing)} has the address of a refused node"
@@ -141,6 +147,8 @@ internal sealed class HealthCheck(ClusterSnapshot cluster, TimeSpan backupAgeMax
                 "Stop all nodes, upgrade them to the same version, and start them again.");
         }
     }
+
+    private static bool HasProtocolConflict(InfoFields info) => info.Number("cluster_protocol_conflict") > 0;
 
     private bool SpeaksOtherProtocol(ClusterNode node) => node.Info is { } info && info["cluster_protocol"] != cluster.Entry["cluster_protocol"];
 

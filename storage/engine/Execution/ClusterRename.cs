@@ -10,8 +10,8 @@ internal static class ClusterRename
 {
     /// <summary>Whether a key is large, and can move to a stored name.</summary>
     public static bool CanMove(KeyspaceData data, KeyEntry source, byte[] destination, bool isInTransaction) =>
-        IsMovable(data, source, isInTransaction) &&
-        KeyspaceData.PartitionOf(destination) == source.Partition && StoredName.SpaceOf(destination) == StoredName.SpaceOf(source.Name);
+        IsMovable(data, source, isInTransaction) && KeyspaceData.PartitionOf(destination) == source.Partition &&
+        StoredName.SpaceOf(destination) == StoredName.SpaceOf(source.Name);
 
     /// <summary>Whether the record can delete a key. It resets no counter, which only those of its writer can do without: nobody else
     /// continues their totals.</summary>

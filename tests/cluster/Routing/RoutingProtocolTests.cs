@@ -120,7 +120,7 @@ public sealed class RoutingProtocolTests
         sites[0].Conversations.Disconnect(3);
         sites[0].Conversations.Receive(2, CausalBarrier.WriteMet([3]), now: 0);
         sites[1].TakeIn(sites[2], 120);
-        sites[1].Send(1, Pop with { AfterOthers = [(3, 120)] });
+        sites[1].Send(1, Pop with { AfterOthers = [(3, 120)], RaisesFence = raisesFence });
         Site.Run(1, sites);
         Assert.IsEmpty(sites[0].Started);
 

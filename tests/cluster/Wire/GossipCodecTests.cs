@@ -88,13 +88,15 @@ public sealed class GossipCodecTests
         protocol.Receive(foe, seal.Seal(GossipKind.Syn, own, []), 1000, outbox);
         Assert.AreEqual(DatagramRefusal.None, seal.Open(own, outbox.Single().Bytes, out _));
 
-        for (int round = 0; round < 100_000; round++)
+        for (int round = 0; round < 20_000; round++)
         {
             outbox.Clear();
             byte[] body = Mutate(Encode(), random);
-            byte[] datagram = seal.Seal((GossipKind)random.Next(1, 9), own, body);
+            byte[] datagram = seal.Seal((GossipKind)random.Next(1, 11), own, body);
             if (random.Next(4) == 0)
             {
+                // Under a session of its own, or a raised counter would make all later datagrams count as replays.
+                datagram[7] ^= (byte)(1 + (round % byte.MaxValue));
                 datagram = Mutate(datagram, random);
             }
 

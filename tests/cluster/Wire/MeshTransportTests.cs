@@ -35,12 +35,13 @@ public sealed class MeshTransportTests
         Assert.AreEqual("up 2", await one.NextAsync());
         Assert.AreEqual("up 1", await two.NextAsync());
 
-        for (byte i = 0; i < 100; i++)
+        // 0 would be a ping.
+        for (byte i = 1; i < 100; i++)
         {
             one.Link.Send(0, [i]);
         }
 
-        for (int i = 0; i < 100; i++)
+        for (int i = 1; i < 100; i++)
         {
             Assert.AreEqual($"from 1: {i:X2}", await two.NextAsync());
         }

@@ -59,5 +59,19 @@ public sealed class ClusterStatusTests
         Assert.AreEqual(exitCode, (int)result.Code);
     }
 
+    [TestMethod]
+    [DataRow(0, true)]
+    [DataRow(1, false)]
+    public void UnseenMember_IsNotSuggestedForRemoval_DuringAProtocolConflict(int conflict, bool suggestsRemoval)
+    {
+        InfoFields entry = InfoOf($"cluster_protocol_conflict:{conflict}");
+        var self = new ClusterNode(1, entry.Lines("member").First().Fields, new ServerAddress("node", 1), entry);
+        var cluster = new ClusterSnapshot(entry, [self, new ClusterNode(4, Seen: null, Address: null)]);
+
+        string report = StatusReport.Create(cluster, TimeSpan.Zero).Format(asJson: false);
+
+        Assert.AreEqual(suggestsRemoval, report.Contains("marekvs cluster remove 4", StringComparison.Ordinal));
+    }
+
     private static InfoFields InfoOf(string changes) => InfoFields.Parse($"{Healthy} {changes}".Replace(" ", "\r\n", StringComparison.Ordinal));
 }
