@@ -29,7 +29,7 @@ public sealed class SliceRowTests : IAsyncDisposable
         byte[] full = _runner.Store.Get(Row)!;
         await CheckpointAfterAsync("SET {p}1 w");
         CollectionAssert.AreEqual(full, _runner.Store.Get(Row));
-        Assert.HasCount(25 + 18 + 9, _runner.Store.Get([.. Row, 0])!);
+        Assert.HasCount(25 + 9 + 9, _runner.Store.Get([.. Row, 0])!);
     }
 
     [TestMethod]
