@@ -383,7 +383,7 @@ internal sealed class CallDeltas(CausalContext context, CallEffects effects)
         DeadlineStamp = deadline == Cell.NoDeadline ? Stamp.Zero : Dot.Stamp,
     };
 
-    private bool KeepsOrder(KeyEntry entry, RecordKind kind) =>
+    private static bool KeepsOrder(KeyEntry entry, RecordKind kind) =>
         kind.InsertionOrderMax > 0 && (entry.Elements?.CountOf(kind.Tag) ?? 0) <= kind.InsertionOrderMax;
 
     /// <summary>Journals a delta and joins it into a record.</summary>

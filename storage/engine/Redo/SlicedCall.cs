@@ -288,7 +288,7 @@ internal class SlicedCall(SliceServices services, SliceRunner slices, int[] spac
         KeyCopying.CopyRecord(source, value, destination, kind, element, source.Type!.IsSingle);
     }
 
-    private byte[] Writable(Key key)
+    private static byte[] Writable(Key key)
     {
         SlicedKey handle = HandleOf(key);
         Invariant.That(handle.IsReserved, "a sliced command writes only the keys that its descriptor names");

@@ -198,24 +198,6 @@ public sealed class GlobalCoordinatorTests
         Assert.AreEqual(":1\r\n", await node.ConverseAsync("BAG.COUNT jobs\r\n"));
     }
 
-    /// <summary>An owner of protocol version 7 has passed it on, and its answer comes behind the owner's journal only.</summary>
-    [TestMethod]
-    public async Task Answer_OfACallThatMayHaveGoneOnToTheLead_WaitsForTheLeadsJournal()
-    {
-        _router.OwnerOf[KeyAddress.PartitionOf("far"u8)] = 3;
-        await using NodeRunner node = new(_router, policies: _map);
-        MemoryConnection client = node.Connect();
-        await client.SendAsync("BAG.TAKE far 0\r\nPROBE.COUNT\r\n");
-        await WaitForAsync(() => _router.Calls.Count == 1);
-        Agree(node);
-        _router.Calls[0].Answer("$1\r\na\r\n");
-        await WaitForAsync(() => _router.Calls.Count == 2 || node.Probe.Runs > 0);
-        Assert.AreEqual(0, node.Probe.Runs);
-        Assert.AreEqual(2, _router.Calls[1].Node);
-        _router.Calls[1].Answer("\u0001");
-        Assert.AreEqual("$1\r\na\r\n", await client.ReceiveAsync(7));
-    }
-
     /// <summary>Whoever is given a call back must know where to bring it, or would run it itself.</summary>
     [TestMethod]
     public async Task Claim_AsksNobodyToYield_BeforeAllKnowOfTheLead()

@@ -134,7 +134,7 @@ internal sealed class FrameReader
         return isFull;
     }
 
-    private byte[] Decompress(byte[] frame)
+    private static byte[] Decompress(byte[] frame)
     {
         if (frame.Length < LengthBytes)
         {
