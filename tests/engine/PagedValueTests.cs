@@ -1,15 +1,12 @@
 using System.Text;
 using Marekvs.Abstractions;
-using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Rdb;
 using Marekvs.Abstractions.Storage;
 using Marekvs.Modules.Keys;
 using Marekvs.Modules.Strings;
-using Marekvs.Storage.Engine.Checkpoints;
 using Marekvs.Storage.Engine.Migration;
 using Marekvs.Storage.Engine.Resident;
 using Marekvs.Testing;
-using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Marekvs.Storage.Engine.Tests;
 

@@ -1,4 +1,3 @@
-using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Storage.Engine.Causality;
 using Marekvs.Storage.Engine.Resident;

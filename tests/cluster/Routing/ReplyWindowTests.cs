@@ -1,6 +1,5 @@
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Cluster.Gossip.Routing;
-using Marekvs.Cluster.Gossip.Wire;
 
 namespace Marekvs.Cluster.Tests.Routing;
 

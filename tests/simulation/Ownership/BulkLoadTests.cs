@@ -1,7 +1,6 @@
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Storage;
 using Marekvs.Cluster.Gossip.AntiEntropy;
-using Marekvs.Cluster.Gossip.Wire;
 
 namespace Marekvs.Simulation.Tests.Ownership;
 

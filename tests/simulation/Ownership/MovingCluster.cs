@@ -4,7 +4,6 @@ using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
 using Marekvs.Cluster.Gossip.Ownership;
-using Marekvs.Cluster.Gossip.Wire;
 using Marekvs.Simulation.Tests.Reads;
 
 namespace Marekvs.Simulation.Tests.Ownership;

@@ -2,7 +2,6 @@ using Marekvs.Abstractions;
 using Marekvs.Abstractions.Commands;
 using Marekvs.Cluster.Gossip.AntiEntropy;
 using Marekvs.Cluster.Gossip.Reads;
-using Marekvs.Cluster.Gossip.Wire;
 using Marekvs.Storage.Engine;
 using Marekvs.Testing;
 

@@ -1,7 +1,6 @@
 using System.Text;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Hosting;
-using Marekvs.Cluster.Gossip.Wire;
 using Marekvs.Simulation.Tests.Ownership;
 using Tags;
 
