@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using Marekvs.Abstractions.Records;
 using Marekvs.Testing;
 using static Marekvs.Modules.Tests.Keys.SlicedCopyTests;
