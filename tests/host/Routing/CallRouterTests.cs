@@ -1,5 +1,4 @@
 using Marekvs.Abstractions.Cluster;
-using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
 using Marekvs.Cluster.Coordination;
 using Marekvs.Host.Connections;
