@@ -288,15 +288,10 @@ internal class SlicedCall(SliceServices services, SliceRunner slices, int[] spac
         KeyCopying.CopyRecord(source, value, destination, kind, element, source.Type!.IsSingle);
     }
 
-    private byte[] Writable(Key key)
+    private static byte[] Writable(Key key)
     {
         SlicedKey handle = HandleOf(key);
         Invariant.That(handle.IsReserved, "a sliced command writes only the keys that its descriptor names");
-        if (StoredName.IsMarked(handle.Name))
-        {
-            RequireInUse(KindsInUse.NumberedTag);
-        }
-
         return handle.Name;
     }
 

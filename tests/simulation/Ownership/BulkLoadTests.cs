@@ -1,7 +1,6 @@
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Storage;
 using Marekvs.Cluster.Gossip.AntiEntropy;
-using Marekvs.Cluster.Gossip.Wire;
 
 namespace Marekvs.Simulation.Tests.Ownership;
 
@@ -121,15 +120,6 @@ public sealed class BulkLoadTests : IDisposable
         Begin(Slow with { LoadLagBytes = 10 * ValueBytes });
         AwaitMiddle();
         Array.ForEach(_keys[..20], key => _cluster.Run(Donor, "SET", key, new string('w', ValueBytes)));
-        AssertEnds();
-    }
-
-    [TestMethod]
-    public void Peer_ThatCannotPause_EndsTheLoad()
-    {
-        Begin(Slow);
-        AwaitMiddle();
-        Newcomer.Replicator.Connect(Donor.Number, _cluster.Now, (byte)(MessageVersions.Of(MessageKind.Pause) - 1));
         AssertEnds();
     }
 

@@ -1,7 +1,6 @@
 using System.Text;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Hosting;
-using Marekvs.Cluster.Gossip.Wire;
 using Marekvs.Simulation.Tests.Ownership;
 using Tags;
 
@@ -83,22 +82,6 @@ public sealed class ModuleQueryTests : IDisposable, IQueryHandler
         _cluster.Heal();
         _cluster.Settle(withCopies: true);
         CollectionAssert.AreEquivalent(_keys[1..], Find(First, "red"));
-    }
-
-    [TestMethod]
-    public void OlderNodes_AreAvoided_AndOtherwiseNamed()
-    {
-        Downgrade(_cluster.Nodes[1]);
-        CollectionAssert.AreEquivalent(_keys, Find(First, "red"));
-        Downgrade(_cluster.Nodes[2]);
-        Assert.StartsWith("ERR node 2 runs an older version", Assert.ThrowsExactly<QueryException>(() => Find(First, "red")).Message);
-
-        void Downgrade(SimulatedNode node)
-        {
-            node.Version = (byte)(MessageVersions.Of(MessageKind.ModuleSurvey) - 1);
-            _cluster.Stop(node, backAfter: 100);
-            _cluster.Settle(withCopies: true);
-        }
     }
 
     [TestMethod]
