@@ -20,23 +20,28 @@ internal static class MachineMemory
     public static long Of(long heapBytes, long limitBytes) =>
         Math.Abs((heapBytes / 3 * 4) - limitBytes) <= limitBytes / 100 ? limitBytes : heapBytes;
 
-    /// <summary>The limit that control groups set.</summary>
+    /// <summary>The lowest limit of the process's control group and its ancestors.</summary>
     /// <param name="groups">Where the groups are.</param>
     /// <param name="membership">The file that tells in which this process is.</param>
     /// <returns>The largest number when there is none.</returns>
     public static long LimitIn(string groups, string membership) => !File.Exists(membership) ? long.MaxValue
-        : File.ReadLines(membership).SelectMany(line => FilesOf(groups, line)).Where(File.Exists).Select(Read)
-            .DefaultIfEmpty(long.MaxValue).Min();
+        : File.ReadLines(membership).SelectMany(line => LimitsOf(groups, line)).DefaultIfEmpty(long.MaxValue).Min();
 
-    /// <summary>Both versions of control groups; a container may see its own group as the root.</summary>
-    private static string[] FilesOf(string groups, string line) => line.Split(':', 3) switch
+    /// <summary>In version 1, <c>memory.stat</c> also has the limit of ancestors that a container does not see.</summary>
+    private static IEnumerable<long> LimitsOf(string groups, string line) => line.Split(':', 3) switch
     {
-        [_, "", string group] => [$"{groups}{group}/memory.max", $"{groups}/memory.max"],
+        [_, "", string group] => Read(groups, group, "memory.max"),
         [_, "memory", string group] =>
-            [$"{groups}/memory{group}/memory.limit_in_bytes", $"{groups}/memory/memory.limit_in_bytes"],
+            [.. Read($"{groups}/memory", group, "memory.limit_in_bytes"), .. Read($"{groups}/memory", group, "memory.stat", "hierarchical_memory_limit ")],
         _ => [],
     };
 
-    private static long Read(string file) =>
-        long.TryParse(File.ReadAllText(file), CultureInfo.InvariantCulture, out long limit) ? limit : long.MaxValue;
+    /// <summary>Reads a number in a group and in each ancestor. A container may see its own group as the root.</summary>
+    private static IEnumerable<long> Read(string root, string group, string file, string label = "")
+    {
+        string[] names = group.Split('/');
+        return Enumerable.Range(1, names.Length).Select(depth => $"{root}{string.Join('/', names[..depth])}/{file}").Where(File.Exists)
+            .SelectMany(File.ReadLines).Where(line => line.StartsWith(label, StringComparison.Ordinal))
+            .Select(line => long.TryParse(line.AsSpan(label.Length), CultureInfo.InvariantCulture, out long limit) ? limit : long.MaxValue);
+    }
 }

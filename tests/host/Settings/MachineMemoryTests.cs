@@ -21,6 +21,9 @@ public sealed class MachineMemoryTests
     [DataRow("0::/", "memory.max", "max\n", long.MaxValue)]
     [DataRow("5:cpu:/\n4:memory:/pod\n0::/", "memory/pod/memory.limit_in_bytes", "536870912\n", 536870912)]
     [DataRow("4:memory:/pod", "memory/memory.limit_in_bytes", "536870912\n", 536870912)]
+    [DataRow("0::/slice/task/7", "slice/memory.max", "536870912\n", 536870912)]
+    [DataRow("4:memory:/slice/task/7", "memory/slice/task/memory.limit_in_bytes", "536870912\n", 536870912)]
+    [DataRow("4:memory:/task/7", "memory/memory.stat", "rss 1\nhierarchical_memory_limit 536870912\nhierarchical_memsw_limit 2\n", 536870912)]
     [DataRow("4:memory:/pod", "other", "1", long.MaxValue)]
     public void Limit_OfEitherVersion_IsRead(string membership, string file, string text, long expected)
     {
@@ -32,5 +35,22 @@ public sealed class MachineMemoryTests
 
         Assert.AreEqual(expected, MachineMemory.LimitIn(directory.Combine("groups"), directory.Combine("cgroup")));
         Assert.AreEqual(long.MaxValue, MachineMemory.LimitIn(directory.Path, directory.Combine("none")));
+    }
+
+    [TestMethod]
+    [DataRow("max", "512", 512)]
+    [DataRow("1024", "512", 512)]
+    [DataRow("256", "512", 256)]
+    public void Limit_IsTheLowestOfTheGroupAndItsAncestors(string own, string parent, long expected)
+    {
+        using var directory = new TemporaryDirectory();
+        foreach ((string group, string limit) in ((string, string)[])[("slice", parent), ("slice/task", own), ("slice/sibling", "1")])
+        {
+            File.WriteAllText(Path.Combine(Directory.CreateDirectory(directory.Combine(group)).FullName, "memory.max"), limit + "\n");
+        }
+
+        File.WriteAllText(directory.Combine("cgroup"), "0::/slice/task\n");
+
+        Assert.AreEqual(expected, MachineMemory.LimitIn(directory.Path, directory.Combine("cgroup")));
     }
 }
