@@ -31,7 +31,7 @@ internal static class BloomFormats
     public static byte[] WriteHeader(BloomFilter filter)
     {
         var header = new RecordWriter();
-        header.WriteInt64(filter.Items);
+        header.WriteInt64(filter.SubFilters.Sum(ExportedItems));
         header.WriteUInt32((uint)filter.SubFilters.Count);
         header.WriteUInt32((uint)filter.Model.Options);
         header.WriteUInt32((uint)filter.Model.Expansion);
@@ -39,7 +39,7 @@ internal static class BloomFormats
         {
             header.WriteInt64(sub.Bytes);
             header.WriteInt64(sub.Bits);
-            header.WriteInt64(sub.Items);
+            header.WriteInt64(ExportedItems(sub));
             header.WriteInt64(Unsafe.BitCast<double, long>(sub.Error));
             header.WriteInt64(Unsafe.BitCast<double, long>(sub.BitsPerItem));
             header.WriteUInt32((uint)sub.Hashes);
@@ -79,6 +79,9 @@ internal static class BloomFormats
         filter.TrySave(key);
     }
 
+    /// <summary>Concurrent adds can overfill a sub-filter, but Redis refuses a count above the capacity.</summary>
+    private static long ExportedItems(SubFilter sub) => Math.Min(sub.Items, sub.Capacity);
+
     private static (BloomOptions Options, int Expansion) CheckOptions(ulong options, ulong expansion) =>
         ((BloomOptions)Field(options, 0, (long)BloomOptions.All), (int)Field(expansion, 0, SubFilter.ExpansionMax));
 
@@ -105,7 +108,7 @@ internal static class BloomFormats
             return;
         }
 
-        writer.WriteInt64(filter.Items);
+        writer.WriteInt64(filter.SubFilters.Sum(ExportedItems));
         writer.WriteInt64(filter.SubFilters.Count);
         writer.WriteInt64((long)filter.Model.Options);
         writer.WriteInt64(filter.Model.Expansion);
@@ -118,7 +121,7 @@ internal static class BloomFormats
             writer.WriteInt64(sub.Bits);
             writer.WriteInt64(sub.Power);
             image.Save(key, index, writer);
-            writer.WriteInt64(sub.Items);
+            writer.WriteInt64(ExportedItems(sub));
         }
     }
 

@@ -111,7 +111,9 @@ internal static class CuckooFormats
         writer.WriteInt64(filter.Deletes);
         writer.WriteInt64(tables[0].BucketSize);
         writer.WriteInt64(filter.Model.Settings.Iterations);
-        writer.WriteInt64(filter.Model.Settings.Expansion);
+
+        // Each writer has a table even if the filter does not expand, but Redis refuses several tables with an expansion of 0.
+        writer.WriteInt64(Math.Max(filter.Model.Settings.Expansion, tables.Length > 1 ? 1 : 0));
         for (int i = 0; i < tables.Length; i++)
         {
             writer.WriteInt64(tables[i].Buckets);

@@ -1,4 +1,6 @@
+using System.Text;
 using Marekvs.Abstractions;
+using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Rdb;
 using Marekvs.Storage.Engine;
 using Marekvs.Testing;
@@ -146,6 +148,42 @@ public sealed class SketchMergeTests
         snapshot.WriteTo(new RdbFileWriter(file, isForValkey: false), () => File.Create(directory.Combine("scratch")), CancellationToken.None);
         Assert.AreEqual("CMSk-TYPE (database 0, 'mixed': nodes have created the sketch with different dimensions)", snapshot.LeftOut.Keys.Single());
         Assert.AreEqual(2, snapshot.Keys);
+    }
+
+    /// <summary>Redis 8.12 refuses a sub-filter with more items than its capacity, a total that is not their sum, and a cuckoo filter
+    /// with several tables and an expansion of 0.</summary>
+    [TestMethod]
+    public void Export_OfMergedFilters_StaysWithinTheBoundsOfRedis()
+    {
+        using var cluster = new ScenarioCluster(Delivery.Stream);
+        cluster.Run(cluster.A, "BF.RESERVE b 0.0001 100", "CF.RESERVE c 64 EXPANSION 0");
+        cluster.Agree();
+        cluster.Part();
+        cluster.Run(cluster.A, $"BF.MADD b {Items(0, 60)}", "CF.ADD c x");
+        cluster.Run(cluster.B, $"BF.MADD b {Items(60, 60)}", "CF.ADD c y");
+        cluster.Meet();
+        cluster.Agree();
+        cluster.Run(cluster.C, "BF.ADD b later");
+        Assert.AreEqual("121", ScenarioCluster.Answer(cluster.C, "BF.CARD b"));
+
+        var bloom = new RdbModuleReader(Dump("b"));
+        Assert.AreEqual((101, 2), (bloom.ReadInt64(), bloom.ReadInt64()), "items and sub-filters");
+        _ = (bloom.ReadInt64(), bloom.ReadInt64());
+        Assert.AreEqual(100, bloom.ReadInt64(), "capacity");
+        _ = (bloom.ReadDouble(), bloom.ReadInt64(), bloom.ReadDouble(), bloom.ReadInt64(), bloom.ReadInt64(), bloom.ReadString().Length);
+        Assert.AreEqual(100, bloom.ReadInt64(), "items of the first sub-filter");
+
+        var header = new RecordReader(Encoding.Latin1.GetBytes(ReplyText.Read(cluster.C.Run("BF.SCANDUMP", "b", "0")).Texts[1]));
+        Assert.AreEqual(101, header.ReadInt64(), "items");
+        header.ReadBytes((3 * sizeof(uint)) + (2 * sizeof(long)));
+        Assert.AreEqual(100, header.ReadInt64(), "items of the first sub-filter");
+
+        var cuckoo = new RdbModuleReader(Dump("c"));
+        Assert.AreEqual(2, cuckoo.ReadInt64(), "tables");
+        _ = (cuckoo.ReadInt64(), cuckoo.ReadInt64(), cuckoo.ReadInt64(), cuckoo.ReadInt64(), cuckoo.ReadInt64());
+        Assert.AreEqual(1, cuckoo.ReadInt64(), "expansion");
+
+        byte[] Dump(string key) => Encoding.Latin1.GetBytes(ReplyText.Read(cluster.C.Run("DUMP", key)).Text!)[1..];
     }
 
     internal static string Items(int from, int count) => string.Join(' ', Enumerable.Range(from, count).Select(static number => $"i{number}"));
