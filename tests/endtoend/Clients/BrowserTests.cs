@@ -14,7 +14,7 @@ public sealed class BrowserTests
         "XADD stream 1-1 what happened", "ARSET array 7 seventh", """JSON.SET doc $ '{"<b>a</b>":[1]}'""",
         $$"""JSON.SET large $ '{"text":"{{new string('x', 70_000)}}","n":1}'""",
         "FT.CREATE <b>notes</b> PREFIX 1 note: SCHEMA text TEXT", .. Enumerable.Range(1, 11).Select(static i => $"HSET note:{i} text '<b>tea</b> n{i}'"),
-        "SELECT 3", "SET elsewhere v",
+        "ACL SETUSER ada on >secret ~* +@all", "ACL SETUSER bob on >secret +ping", "SELECT 3", "SET elsewhere v",
     ];
 
     [TestMethod]
@@ -33,6 +33,6 @@ public sealed class BrowserTests
         using var client = new RedisConnection(socket.GetStream());
         Array.ForEach(Data, line => Assert.DoesNotStartWith("-", client.Run(line)));
 
-        await scripts.AssertAsync("console.mjs", $"http://{node.Http}/");
+        await scripts.AssertAsync("console.mjs", $"http://{node.Http}/", $"{node.Resp.Port}");
     }
 }

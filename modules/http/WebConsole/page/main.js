@@ -23,6 +23,9 @@ async function logIn() {
     if (!(error instanceof ReplyError)) {
       throw error;
     }
+    if (isLoggedIn && (credentials || error.message.startsWith('NOAUTH'))) {
+      return endLogin();
+    }
     // Any other error, LOADING for one, is told to those who are let in.
     isLoggedIn = !credentials && !error.message.startsWith('NOAUTH');
     find('login-error').textContent = credentials ? error.message : '';
@@ -33,6 +36,12 @@ async function logIn() {
     find('query-link').hidden = !await listIndexes(client);
   }
   chooseView();
+}
+
+/** Only a new page is sure to have nothing of this user: no view, no input and no reply in flight. */
+function endLogin() {
+  document.body.hidden = true;
+  location.reload();
 }
 
 function chooseView() {
@@ -81,7 +90,7 @@ find('login').onsubmit = event => {
   password.value = '';
   logIn().then(refresh, showOutage);
 };
-find('logout').onclick = () => location.reload();
+find('logout').onclick = endLogin;
 addEventListener('hashchange', chooseView);
 setUpActivity(client);
 setUpKeys(client);

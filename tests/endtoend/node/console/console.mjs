@@ -1,9 +1,10 @@
-// The console in a browser, used with the keyboard. usage: node console.mjs URL
+// The console in a browser, used with the keyboard. usage: node console.mjs URL RESP_PORT
 import assert from 'node:assert/strict';
 import { execSync } from 'node:child_process';
+import { connect } from 'node:net';
 import { chromium } from 'playwright-core';
 
-const url = process.argv[2];
+const [url, port] = process.argv.slice(2);
 const browser = await chromium.launch({ executablePath: execSync('command -v chromium').toString().trim() });
 const page = await browser.newPage();
 page.setDefaultTimeout(120_000);
@@ -19,9 +20,18 @@ function sees(id, text) {
 
 // While it is set, the node echoes these fields in place of INFO.
 let info = null;
+
+// While it is set, replies wait in this list, and arrive just before the connection closes.
+let delayed = null;
 await page.routeWebSocket(/commands$/, socket => {
   const node = socket.connectToServer();
   socket.onMessage(message => node.send(info && message.startsWith('["INFO"') ? JSON.stringify(['PING', info.join('\r\n')]) : message));
+  node.onMessage(reply => delayed ? delayed.push(reply) : socket.send(reply));
+  node.onClose(() => {
+    delayed?.forEach(reply => socket.send(reply));
+    delayed = null;
+    socket.close();
+  });
 });
 
 await page.goto(url);
@@ -106,4 +116,31 @@ assert.deepEqual(complaints, []);
 
 await press('button', 'Log out');
 await sees('login', 'Password');
+
+// A login ends while every view has data and a reply is in flight. The next user, who may read nothing, sees none of it.
+const logIn = async user => {
+  await page.getByLabel('User').fill(user);
+  await page.getByLabel('Password').fill('secret');
+  await press('button', 'Log in');
+};
+await logIn('ada');
+await query('@text:n7', 'note:7');
+await press('link', 'Overview');
+await sees('clients', 'ada');
+await press('button', 'Scan 5,000 keys');
+await sees('large', 'long');
+await press('link', 'Keys');
+await press('button', 'zset');
+await sees('value', 'first1.5');
+delayed = [];
+await press('button', 'stream');
+connect(port, '127.0.0.1').end('AUTH sésame\r\nACL DELUSER ada\r\n').resume();
+await page.locator('#login').waitFor();
+await logIn('bob');
+await page.locator('#keys-view').waitFor();
+assert.doesNotMatch(await page.textContent('body'), /ada|long|zset|first1|stream|happened|note/);
+assert.equal(await page.locator('#query [name=query]').inputValue(), '*');
+await sees('found', 'NOPERM');
+assert.equal(await page.textContent('#value'), 'Select a key.');
+assert.deepEqual(complaints, []);
 await browser.close();
