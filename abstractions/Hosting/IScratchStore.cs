@@ -1,5 +1,5 @@
 using Marekvs.Abstractions.Crdt;
-using Marekvs.Abstractions.Rdb;
+using Marekvs.Abstractions.Records;
 using Marekvs.Abstractions.Services;
 
 namespace Marekvs.Abstractions.Hosting;
@@ -16,10 +16,10 @@ public interface IScratchStore : IDisposable
     /// <param name="cut">Later writes were left out, whatever the entry claims.</param>
     void AddEntry(ReadOnlySpan<byte> entry, Stamp cut);
 
-    /// <summary>Replays the entries and writes all keys, once.</summary>
-    /// <param name="file">Receives the keys.</param>
+    /// <summary>Replays the entries and reads all keys, once.</summary>
+    /// <param name="receive">Takes each key and its database. The key is read-only, and valid during the call. It has no
+    /// <see cref="Key.Type"/> if its module is not loaded.</param>
     /// <param name="databases">The number of databases.</param>
     /// <param name="swaps">The entries of the shared map "databases".</param>
-    /// <returns>The numbers of keys that were left out, by the name of their type, which has no RDB form.</returns>
-    IReadOnlyDictionary<string, long> Export(RdbFileWriter file, int databases, IReadOnlyDictionary<byte[], byte[]> swaps);
+    void ReadKeys(Action<int, Key> receive, int databases, IReadOnlyDictionary<byte[], byte[]> swaps);
 }

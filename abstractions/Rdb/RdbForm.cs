@@ -81,8 +81,8 @@ public sealed class RdbForm(RdbValueWriter write, RdbValueReader read, params by
         ModuleType = type,
     };
 
-    /// <summary>The same form for a type of which some values have no encoding. DUMP and MIGRATE refuse those, a file leaves them out, and
-    /// Redis replicas lose the key. <see cref="Write"/> is still called for them where its output is only hashed or measured.</summary>
+    /// <summary>The same form for a type of which some values have no encoding. DUMP and MIGRATE refuse those, a file leaves them out, Redis
+    /// replicas lose the key, and a backup restores its records. <see cref="Write"/> is still called for them where its output is only hashed or measured.</summary>
     /// <param name="findObstacle">Finds such values.</param>
     public RdbForm Unless(RdbObstacleFinder findObstacle) => new(Write, Read, [.. ValueTypes]) { ModuleType = ModuleType, IsPrivate = IsPrivate, FindObstacle = findObstacle };
 

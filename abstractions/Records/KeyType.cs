@@ -60,7 +60,7 @@ public sealed class KeyType
     /// null when elements of the type have none.</summary>
     public (KeyspaceEvents EventClass, string EventName)? ElementsExpired { get; init; }
 
-    /// <summary>How values look in Redis's RDB format, or null when they cannot be dumped.</summary>
+    /// <summary>How values look in Redis's RDB format, or null when they cannot be dumped. A backup then restores their records.</summary>
     public RdbForm? Rdb { get; init; }
 
     /// <summary>How replicas are told of changes. Where it is null they get the whole key by RESTORE each time, and nothing

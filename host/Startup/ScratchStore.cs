@@ -1,7 +1,7 @@
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Hosting;
-using Marekvs.Abstractions.Rdb;
+using Marekvs.Abstractions.Records;
 using Marekvs.Abstractions.Storage;
 using Marekvs.Cluster.Coordination;
 using Marekvs.Host.Settings;
@@ -39,11 +39,11 @@ internal sealed class ScratchStore : IScratchStore
 
     public void AddEntry(ReadOnlySpan<byte> entry, Stamp cut) => _keyspace.AddEntry(entry, cut);
 
-    public IReadOnlyDictionary<string, long> Export(RdbFileWriter file, int databases, IReadOnlyDictionary<byte[], byte[]> swaps)
+    public void ReadKeys(Action<int, Key> receive, int databases, IReadOnlyDictionary<byte[], byte[]> swaps)
     {
         try
         {
-            return _keyspace.Export(file, new SwapLog(swaps, databases).Spaces, _blueprint.Registry.Types, _blueprint.Settings.MemoryMax, _blueprint.Time);
+            _keyspace.ReadKeys(receive, new SwapLog(swaps, databases).Spaces, _blueprint.Registry.Types, _blueprint.Settings.MemoryMax, _blueprint.Time);
         }
         catch (Exception e) when (e is JournalException or RecordFormatException)
         {

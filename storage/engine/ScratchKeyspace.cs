@@ -1,6 +1,6 @@
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Crdt;
-using Marekvs.Abstractions.Rdb;
+using Marekvs.Abstractions.Records;
 using Marekvs.Abstractions.Storage;
 using Marekvs.Storage.Engine.Checkpoints;
 using Marekvs.Storage.Engine.Journal;
@@ -56,14 +56,13 @@ public sealed class ScratchKeyspace(IStore store, string directory, PartitionSet
         }
     }
 
-    /// <summary>Replays the entries, and writes all keys.</summary>
-    /// <param name="file">Receives them.</param>
+    /// <summary>Replays the entries, and reads all keys.</summary>
+    /// <param name="receive">See <see cref="Abstractions.Hosting.IScratchStore.ReadKeys"/>.</param>
     /// <param name="spaces">The space that each database stands for.</param>
     /// <param name="types">The modules' types.</param>
     /// <param name="memoryMax">The bound of the keys in memory.</param>
     /// <param name="time">The clock.</param>
-    /// <returns>See <see cref="KeyspaceSnapshot.LeftOut"/>.</returns>
-    public IReadOnlyDictionary<string, long> Export(RdbFileWriter file, int[] spaces, KeyTypeCatalog types, long memoryMax, TimeProvider time)
+    public void ReadKeys(Action<int, Key> receive, int[] spaces, KeyTypeCatalog types, long memoryMax, TimeProvider time)
     {
         ArgumentNullException.ThrowIfNull(spaces);
         (_journal ?? EndRows()).Dispose();
@@ -83,9 +82,7 @@ public sealed class ScratchKeyspace(IStore store, string directory, PartitionSet
         _keyspace = Keyspace.Open(options, store, types, time, new Random((int)_state.HashSeed), NullLogger.Instance);
         _keyspace.MapDatabases(() => spaces);
         using KeyspaceSnapshot snapshot = _keyspace.Export.TakeSnapshot(atMoment: null, CancellationToken.None)!;
-        snapshot.IncludesPrivateTypes = true;
-        snapshot.WriteTo(file, _keyspace.Data.Scratch!.Create, CancellationToken.None);
-        return snapshot.LeftOut;
+        snapshot.ReadKeys(receive, keepAlive: null, _keyspace.Data.Scratch!.Create, CancellationToken.None);
     }
 
     /// <summary>Closes the store. The caller deletes the directories.</summary>

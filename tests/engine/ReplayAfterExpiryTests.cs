@@ -203,7 +203,7 @@ public sealed class ReplayAfterExpiryTests : IAsyncDisposable
 
         using var file = new MemoryStream();
         var writer = new RdbFileWriter(file, isForValkey: false);
-        scratch.Export(writer, spaces: [0], _runner.Modules.Types, memoryMax: 64 << 20, _runner.Time);
+        scratch.ReadKeys(writer.WriteKey, spaces: [0], _runner.Modules.Types, memoryMax: 64 << 20, _runner.Time);
         writer.End();
         return Encoding.Latin1.GetString(file.ToArray());
     }

@@ -9,7 +9,7 @@ namespace Marekvs.Modules.Backup.Format;
 /// <summary>The backups in one location.
 /// <code>
 /// backups/NAME       a SealedFile: format u8 = 1 | Manifest in JSON
-/// data/NAME/...      the blocks that this backup added; later ones may use them too
+/// data/NAME/...      the blocks that a run of this backup added, under its own ID; later backups may use them too
 /// archive/...        see Segment
 /// </code></summary>
 internal sealed partial class Catalog(IObjectStore store)
@@ -22,7 +22,7 @@ internal sealed partial class Catalog(IObjectStore store)
 
     public static bool IsName(string text) => NamePattern().IsMatch(text);
 
-    public static string PrefixOf(string name, ushort node) => $"{Data}{name}/{node}";
+    public static string PrefixOf(string name, string run, ushort node) => $"{Data}{name}/{run}-{node}";
 
     /// <summary>The complete backups, the oldest first.</summary>
     public string[] ListNames() => [.. store.List(Manifests).Select(static file => file.Key[Manifests.Length..]).Where(IsName)];
@@ -32,8 +32,9 @@ internal sealed partial class Catalog(IObjectStore store)
         ? JsonSerializer.Deserialize(content.AsSpan(1), BackupJson.Default.Manifest)!
         : throw new InvalidDataException($"the backup {name} was made by a newer version");
 
-    public void Write(Manifest backup) =>
-        store.Put(Manifests + backup.Name, SealedFile.Seal([Format, .. JsonSerializer.SerializeToUtf8Bytes(backup, BackupJson.Default.Manifest)]));
+    /// <returns>False if another run has completed the backup.</returns>
+    public bool TryAdd(Manifest backup) =>
+        store.TryCreate(Manifests + backup.Name, SealedFile.Seal([Format, .. JsonSerializer.SerializeToUtf8Bytes(backup, BackupJson.Default.Manifest)]));
 
     /// <summary>Whether all of a backup's files are there, with their sizes.</summary>
     public bool HasFiles(Manifest backup) => backup.ListBlocks().GroupBy(static block => block.Key[..(block.Key.LastIndexOf('/') + 1)])
@@ -57,7 +58,8 @@ internal sealed partial class Catalog(IObjectStore store)
             store.Delete(key);
         }
 
-        bool IsOfEarlier(string key) => key.Split('/') is [_, string name, _] && IsName(name) && string.CompareOrdinal(name, names[^1]) <= 0;
+        // Another run of the newest backup may still be writing.
+        bool IsOfEarlier(string key) => key.Split('/') is [_, string name, _] && IsName(name) && string.CompareOrdinal(name, names[^1]) < 0;
     }
 
     [GeneratedRegex(@"^[0-9]{8}T[0-9]{6}(\.[0-9]{3})?Z\z")]

@@ -7,6 +7,7 @@ using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Hosting;
 using Marekvs.Abstractions.Modules;
+using Marekvs.Abstractions.Records;
 using Marekvs.Abstractions.Services;
 using Marekvs.Abstractions.Storage;
 using Marekvs.Modules.Backup.Format;
@@ -47,6 +48,9 @@ public sealed class SnapshotModule(
         Row("SNAPSHOT|CLOSE", 2, Flags, Later(Close), Since, "O(1)", "Releases the snapshot."),
         Row("SNAPSHOT|MAPS", 2, Flags, Later(ReadMaps), Since, "O(N) where N is the size of the shared maps.", "Returns functions, users and settings."),
         Row("SNAPSHOT|ADDMAPS", 3, Flags, Later(AddMapsAsync), Since, "O(N) where N is the size of the shared maps.", "Adds missing functions, users and settings."),
+        Row("SNAPSHOT|TYPES", 2, Flags, ListTypes, Since, "O(1)", "Lists the key types of the loaded modules."),
+        Row("SNAPSHOT|LOAD", 5, Flags | Write | DenyOom, KeySpec.Range(2, 2).Used(KeyUse.RW | KeyUse.Update), Load, Since,
+            "O(N) where N is the number of records.", "Adds records from a backup to a key."),
         Row("SNAPSHOT|DONE", 3, Flags, Later(NoteDoneAsync), Since, "O(1)", "Records the time of a complete backup."),
         Row("SNAPSHOT|HELP", 2, Loading | Stale, HelpText.For("SNAPSHOT",
             ("INFO", "Describe this node. These subcommands are for marekvs backup and marekvs restore."),
@@ -58,6 +62,8 @@ public sealed class SnapshotModule(
             ("CLOSE", "Release it."),
             ("MAPS", "Return functions, users and settings."),
             ("ADDMAPS <maps>", "Add those of them that are missing."),
+            ("TYPES", "List the key types of the loaded modules."),
+            ("LOAD <key> <type> <records>", "Add records from a backup to a key."),
             ("DONE <unix-seconds>", "Record the time of a complete backup.")),
             Since, "O(1)", "Explains the subcommands."));
 
@@ -74,6 +80,32 @@ public sealed class SnapshotModule(
     private static byte[] Bulk(ReadOnlySpan<byte> bytes) => [.. Encoding.ASCII.GetBytes($"${bytes.Length}\r\n"), .. bytes, .. "\r\n"u8];
 
     private static ulong Number(byte[] digits) => ulong.Parse(digits, NumberStyles.None, CultureInfo.InvariantCulture);
+
+    private static Reply ListTypes(in CommandCall call) => Reply.Bulk(Encoding.UTF8.GetBytes(string.Join('\n', call.Keyspace.Types.Select(static type => type.Name))));
+
+    private static Reply Load(in CommandCall call)
+    {
+        string name = Encoding.UTF8.GetString(call.Args[3]);
+        if (call.Keyspace.Types.FirstOrDefault(type => type.Name == name) is not { } wanted)
+        {
+            return Reply.Error("ERR no loaded module has this type"u8);
+        }
+
+        if (!call.TryOpen(call.Args[2], wanted, out Key key))
+        {
+            return Reply.WrongType;
+        }
+
+        try
+        {
+            KeyRecords.Load(call.Args[4], wanted, key);
+            return Reply.Ok;
+        }
+        catch (RecordFormatException e)
+        {
+            return Reply.Error($"ERR invalid records: {e.Message}");
+        }
+    }
 
     private Reply Describe(in CommandCall call)
     {

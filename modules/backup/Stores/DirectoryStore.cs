@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using Marekvs.Abstractions.Storage;
 
 namespace Marekvs.Modules.Backup.Stores;
@@ -7,39 +8,9 @@ internal sealed class DirectoryStore(string root) : IObjectStore
 {
     private const string Unfinished = ".new";
 
-    public void Put(string key, byte[] content, CancellationToken cancellation = default) => Try(() =>
-    {
-        string path = PathOf(key);
-        bool isNewFolder = !Directory.Exists(Path.GetDirectoryName(path));
-        Directory.CreateDirectory(Path.GetDirectoryName(path)!);
-        var options = new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.Write };
-        if (!OperatingSystem.IsWindows())
-        {
-            options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead;
-        }
+    public void Put(string key, byte[] content, CancellationToken cancellation = default) => Write(key, content, overwrite: true);
 
-        try
-        {
-            using (var file = new FileStream(path + Unfinished, options))
-            {
-                file.Write(content);
-                DiskSync.SyncFile(file);
-            }
-
-            File.Move(path + Unfinished, path, overwrite: true);
-        }
-        finally
-        {
-            File.Delete(path + Unfinished);
-        }
-
-        for (string? folder = Path.GetDirectoryName(key); folder is not null; folder = isNewFolder ? Path.GetDirectoryName(folder) : null)
-        {
-            DiskSync.SyncDirectory(Path.Combine(root, folder));
-        }
-
-        return true;
-    });
+    public bool TryCreate(string key, byte[] content) => Write(key, content, overwrite: false);
 
     public byte[] Get(string key) => Try(() => File.Exists(PathOf(key)) ? File.ReadAllBytes(PathOf(key)) : throw new FileNotFoundException($"{key} is missing"));
 
@@ -80,6 +51,45 @@ internal sealed class DirectoryStore(string root) : IObjectStore
             throw new IOException(e.Message, e);
         }
     }
+
+    private bool Write(string key, byte[] content, bool overwrite) => Try(() =>
+    {
+        string path = PathOf(key);
+        string temporary = $"{path}.{RandomNumberGenerator.GetHexString(16, lowercase: true)}{Unfinished}";
+        bool isNewFolder = !Directory.Exists(Path.GetDirectoryName(path));
+        Directory.CreateDirectory(Path.GetDirectoryName(path)!);
+        var options = new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.Write };
+        if (!OperatingSystem.IsWindows())
+        {
+            options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead;
+        }
+
+        try
+        {
+            using (var file = new FileStream(temporary, options))
+            {
+                file.Write(content);
+                DiskSync.SyncFile(file);
+            }
+
+            File.Move(temporary, path, overwrite);
+        }
+        catch (IOException) when (!overwrite && File.Exists(path))
+        {
+            return false;
+        }
+        finally
+        {
+            File.Delete(temporary);
+        }
+
+        for (string? folder = Path.GetDirectoryName(key); folder is not null; folder = isNewFolder ? Path.GetDirectoryName(folder) : null)
+        {
+            DiskSync.SyncDirectory(Path.Combine(root, folder));
+        }
+
+        return true;
+    });
 
     private string PathOf(string key) =>
         !Directory.Exists(root) ? throw new IOException($"the directory {root} does not exist")

@@ -53,17 +53,25 @@ internal sealed class S3Store : IObjectStore
             });
     }
 
-    [SuppressMessage("Security", "CA5351", Justification = "Buckets with Object Lock require this checksum.")]
-    public void Put(string key, byte[] content, CancellationToken cancellation = default) => Send(key, () => _client.PutObjectAsync(
-        new PutObjectRequest
+    public void Put(string key, byte[] content, CancellationToken cancellation = default) => Upload(key, content, ifNoneMatch: null, cancellation);
+
+    public bool TryCreate(string key, byte[] content)
+    {
+        try
         {
-            BucketName = _bucket,
-            Key = _prefix + key,
-            InputStream = new MemoryStream(content),
-            MD5Digest = Convert.ToBase64String(MD5.HashData(content)),
-            UseChunkEncoding = false,
-        },
-        cancellation));
+            Upload(key, content, ifNoneMatch: "*", CancellationToken.None);
+        }
+        catch (IOException e) when (e.InnerException is AmazonServiceException { StatusCode: HttpStatusCode.PreconditionFailed })
+        {
+            return false;
+        }
+        catch (IOException e) when (e.InnerException is AmazonServiceException { StatusCode: HttpStatusCode.NotImplemented or HttpStatusCode.BadRequest })
+        {
+            Put(key, content);
+        }
+
+        return true;
+    }
 
     public byte[] Get(string key)
     {
@@ -106,6 +114,19 @@ internal sealed class S3Store : IObjectStore
     public void Delete(string key) => Send(key, () => _client.DeleteObjectAsync(_bucket, _prefix + key));
 
     public void Dispose() => _client.Dispose();
+
+    [SuppressMessage("Security", "CA5351", Justification = "Buckets with Object Lock require this checksum.")]
+    private void Upload(string key, byte[] content, string? ifNoneMatch, CancellationToken cancellation) => Send(key, () => _client.PutObjectAsync(
+        new PutObjectRequest
+        {
+            BucketName = _bucket,
+            Key = _prefix + key,
+            InputStream = new MemoryStream(content),
+            MD5Digest = Convert.ToBase64String(MD5.HashData(content)),
+            UseChunkEncoding = false,
+            IfNoneMatch = ifNoneMatch,
+        },
+        cancellation));
 
     private T Send<T>(string key, Func<Task<T>> request)
     {

@@ -27,5 +27,11 @@ public sealed class BackupCommands(TimeProvider time) : ICommandLineTools
             new("location", Location), [To, Name, Until, Replace, AllowGaps, Scratch], call => Create(call).Restore()),
     ];
 
-    private BackupTools Create(IToolCall call) => new(call, new ToolConsole(Console.Out, Console.Error, time));
+    internal ToolConsole Terminal
+    {
+        get => field ??= new ToolConsole(Console.Out, Console.Error, time);
+        init;
+    }
+
+    private BackupTools Create(IToolCall call) => new(call, Terminal);
 }

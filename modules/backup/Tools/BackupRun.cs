@@ -34,17 +34,34 @@ internal sealed class BackupRun(IObjectStore store, NodeClient entry, ToolConsol
         previous = previous?.Cluster == cut.Facts.Cluster ? previous : null;
         long seed = previous?.Seed ?? BinaryPrimitives.ReadInt64LittleEndian(RandomNumberGenerator.GetBytes(sizeof(long)));
         byte[] maps = entry.Call("SNAPSHOT", "MAPS");
+        string run = RandomNumberGenerator.GetHexString(16, lowercase: true);
         Action<long> progress = console.Progress("Reading", total: 0);
         Source[] sources = Threads.Select(cut.Sources, snapshot => Copy(
-            snapshot, Catalog.PrefixOf(name, snapshot.Node), ChooseBase(previous?.Sources.FirstOrDefault(source => source.Node == snapshot.Node)?.Layers ?? []), seed, progress));
+            snapshot, Catalog.PrefixOf(name, run, snapshot.Node), ChooseBase(previous?.Sources.FirstOrDefault(source => source.Node == snapshot.Node)?.Layers ?? []), seed, progress));
         var backup = new Manifest(name, cut.Facts.Cluster, cut.Cut.Value, cut.Facts.Databases, seed, maps, sources);
-        _catalog.Write(backup);
+        RequireNoOtherBackup(earlier, name);
+        if (!_catalog.TryAdd(backup))
+        {
+            console.Print($"The backup {name} was completed by another run");
+            return;
+        }
 
+        RequireNoOtherBackup(earlier, name);
         long added = sources.Sum(static source => source.Layers[^1].CountBytes() + source.Journal.Sum(static block => block.Bytes));
         console.Print(
             $"Backup {name} as of {ToolConsole.TimeOf(cut.Cut)}: {ToolConsole.Size(backup.ListBlocks().Sum(static block => block.Bytes))}, " +
             $"{ToolConsole.Size(added)} of them new, in {console.Time.GetElapsedTime(began).TotalSeconds:N1} s");
         Announce(cut.Cut);
+    }
+
+    /// <summary>The run of another backup may have pruned blocks that this one needs. It adds its manifest before it prunes, and spares
+    /// the blocks of the manifests that it keeps.</summary>
+    private void RequireNoOtherBackup(string[] earlier, string name)
+    {
+        if (_catalog.ListNames().Except([.. earlier, name]).FirstOrDefault() is { } other)
+        {
+            throw new IOException($"the backup {other} was made meanwhile, and may have deleted files of this one; run one backup at a time");
+        }
     }
 
     private Source Copy(NodeSnapshot snapshot, string prefix, Layer[] below, long seed, Action<long> progress)

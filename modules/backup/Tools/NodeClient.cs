@@ -13,7 +13,7 @@ namespace Marekvs.Modules.Backup.Tools;
 /// <summary>A failure that may pass within seconds.</summary>
 internal sealed class TransientException(string message) : IOException(message);
 
-/// <summary>A blocking connection to a node, for replies that are no arrays. Every failure is an <see cref="IOException"/> that names the node.</summary>
+/// <summary>A blocking connection to a node, Every failure is an <see cref="IOException"/> that names the node.</summary>
 internal sealed class NodeClient : IDisposable
 {
     private static readonly TimeSpan ConnectWithin = TimeSpan.FromSeconds(10);
@@ -56,14 +56,24 @@ internal sealed class NodeClient : IDisposable
 
     public byte[] Call(params string[] command) => Call(Array.ConvertAll(command, Encoding.UTF8.GetBytes));
 
-    /// <returns>A string, or the digits of a number.</returns>
+    /// <returns>A string, or the digits of a number; of an array, its last element.</returns>
     public byte[] Call(byte[][] command)
     {
         var request = new RespWriter(capacity: 128);
         request.Array(command.Length);
         Array.ForEach(command, argument => request.Bulk(argument));
-        (int type, byte[] reply) = Exchange(request);
-        string error = type == '-' ? $"{this} refuses {Encoding.UTF8.GetString(command[0])}: {Encoding.UTF8.GetString(reply)}" : "";
+        return Pipeline(request.Written, count: 1, Encoding.UTF8.GetString(command[0]));
+    }
+
+    /// <summary>Sends commands together. After an error, the connection is of no further use if more replies were due.</summary>
+    /// <param name="commands">The encoded commands, whose replies fit the socket's buffer.</param>
+    /// <param name="count">Their number.</param>
+    /// <param name="description">Names them in an error.</param>
+    /// <returns>The last reply.</returns>
+    public byte[] Pipeline(ReadOnlySpan<byte> commands, int count, string description)
+    {
+        (int type, byte[] reply) = Exchange(commands, count);
+        string error = type == '-' ? $"{this} refuses {description}: {Encoding.UTF8.GetString(reply)}" : "";
         return type != '-' ? reply
             : reply.AsSpan().StartsWith("TRYAGAIN "u8) || reply.AsSpan().StartsWith("LOADING "u8) ? throw new TransientException(error)
             : throw new IOException(error);
@@ -94,30 +104,54 @@ internal sealed class NodeClient : IDisposable
         }
     }
 
-    private (int Type, byte[] Reply) Exchange(RespWriter request)
+    private (int Type, byte[] Reply) Exchange(ReadOnlySpan<byte> commands, int count)
     {
         try
         {
-            _stream.Write(request.Written);
-            List<byte> line = [];
-            for (int next; (next = _replies!.ReadByte()) != '\n';)
-            {
-                line.Add(next >= 0 && line.Count < Limits.InlineBytesMax ? (byte)next : throw new EndOfStreamException("the node has closed it"));
-            }
-
-            byte[] text = line is [(byte)'+' or (byte)'-' or (byte)':' or (byte)'$', .., (byte)'\r'] ? [.. line[1..^1]] : throw new IOException("the reply is not RESP");
-            if (line[0] == '$')
-            {
-                text = int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out int length) ? new byte[length] : throw new IOException("the reply is null");
-                _replies.ReadExactly(text);
-                _replies.ReadExactly(stackalloc byte[2]);
-            }
-
-            return (line[0], text);
+            _stream.Write(commands);
+            return ReadReplies(count);
         }
         catch (IOException e)
         {
             throw new IOException($"the connection to {this} broke: {e.GetBaseException().Message}", e);
         }
+    }
+
+    /// <returns>The first error, or else the last reply.</returns>
+    private (int Type, byte[] Reply) ReadReplies(int count)
+    {
+        (int Type, byte[] Reply) last = (0, []);
+        for (int i = 0; i < count && last.Type != '-'; i++)
+        {
+            last = ReadReply();
+        }
+
+        return last;
+    }
+
+    private (int Type, byte[] Reply) ReadReply()
+    {
+        List<byte> line = [];
+        for (int next; (next = _replies!.ReadByte()) != '\n';)
+        {
+            line.Add(next >= 0 && line.Count < Limits.InlineBytesMax ? (byte)next : throw new EndOfStreamException("the node has closed it"));
+        }
+
+        byte[] text = line is [(byte)'+' or (byte)'-' or (byte)':' or (byte)'$' or (byte)'*', .., (byte)'\r'] ? [.. line[1..^1]] : throw new IOException("the reply is not RESP");
+        if (line[0] is not ((byte)'$' or (byte)'*'))
+        {
+            return (line[0], text);
+        }
+
+        int length = int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out int given) ? given : throw new IOException("the reply is null");
+        if (line[0] == '*')
+        {
+            return ReadReplies(length);
+        }
+
+        text = new byte[length];
+        _replies.ReadExactly(text);
+        _replies.ReadExactly(stackalloc byte[2]);
+        return (line[0], text);
     }
 }

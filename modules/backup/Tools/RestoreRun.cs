@@ -1,8 +1,8 @@
 using System.Globalization;
+using System.Text;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Hosting;
-using Marekvs.Abstractions.Rdb;
 using Marekvs.Modules.Backup.Format;
 using Marekvs.Modules.Backup.Stores;
 
@@ -31,18 +31,19 @@ internal sealed class RestoreRun(IToolCall call, IObjectStore store, Manifest ba
         byte[] maps = archive?.Maps ?? backup.Maps;
         Dictionary<byte[], byte[]> swaps = MapCodec.Read(maps).GetValueOrDefault(MapCodec.Swaps) ?? new(BytesComparer.Instance);
         Action<long> progress = console.Progress("Rebuilding", _content.Bytes);
+        var targetTypes = new Lazy<string[]>(() => Encoding.UTF8.GetString(Send([[.. "SNAPSHOT"u8], [.. "TYPES"u8]])).Split('\n'));
         bool isWhole = true;
         foreach ((int index, Source source) in backup.Sources.Index())
         {
-            string file = Path.Combine(scratch, $"part-{index + 1}-of-{backup.Sources.Length}.rdb");
-            isWhole &= Rebuild(source, archive, swaps, file, progress);
+            using var files = new RestoreFiles(Path.Combine(scratch, $"part-{index + 1}-of-{backup.Sources.Length}"), targetTypes);
+            isWhole &= Rebuild(source, archive, swaps, files, progress);
             if (index == 0 && Replaces)
             {
                 Send(["FLUSHALL"u8.ToArray()]);
             }
 
-            isWhole &= Import(file);
-            File.Delete(file);
+            isWhole &= Import(files.RdbPath);
+            files.Records.Send(target);
         }
 
         // Last, because the users may lock this tool out.
@@ -87,27 +88,24 @@ internal sealed class RestoreRun(IToolCall call, IObjectStore store, Manifest ba
             : throw new IOException("the archive has gaps; choose an earlier time, wait if those nodes are only behind, or accept them with --allow-gaps");
     }
 
-    private bool Rebuild(Source source, ArchivedWrites? archive, Dictionary<byte[], byte[]> swaps, string file, Action<long> progress)
+    private bool Rebuild(Source source, ArchivedWrites? archive, Dictionary<byte[], byte[]> swaps, RestoreFiles files, Action<long> progress)
     {
         string directory = Directory.CreateDirectory(Path.Combine(scratch, $"node-{source.Node}")).FullName;
-        IReadOnlyDictionary<string, long> leftOut;
         using (IScratchStore keys = call.OpenScratchStore(directory, source.ReadPartitions()))
         {
             _content.Read(source, keys, progress);
             archive?.Replay(source, keys);
-            using FileStream output = File.Create(file);
-            var rdb = new RdbFileWriter(output, isForValkey: false);
-            leftOut = keys.Export(rdb, backup.Databases, swaps);
-            rdb.End();
+            keys.ReadKeys(files.Add, backup.Databases, swaps);
+            files.Complete();
         }
 
         Directory.Delete(directory, recursive: true);
-        foreach ((string type, long count) in leftOut)
+        foreach ((string reason, (long count, string example)) in files.LeftOut)
         {
-            console.Warn($"left out: {count:N0} keys of type {type}, for which there is no RDB form");
+            console.Warn($"left out ({count:N0}): {reason}, such as {example}");
         }
 
-        return leftOut.Count == 0;
+        return files.LeftOut.Count == 0;
     }
 
     private bool Import(string file) => call.RunTool("import", file, "--to", call.ValueOf(BackupCommands.To), "--state", Path.Combine(scratch, "import.json")) switch
@@ -118,9 +116,9 @@ internal sealed class RestoreRun(IToolCall call, IObjectStore store, Manifest ba
     };
 
     /// <summary>The first connection may have been idle for hours.</summary>
-    private void Send(byte[][] command)
+    private byte[] Send(byte[][] command)
     {
         using NodeClient node = target.ConnectAgain();
-        node.Call(command);
+        return node.Call(command);
     }
 }

@@ -59,9 +59,6 @@ public sealed class KeyspaceSnapshot : IDataSnapshot
     /// <summary>See <see cref="IDataSnapshot.LeftOut"/>.</summary>
     public IReadOnlyDictionary<string, long> LeftOut => _leftOut;
 
-    /// <summary>Whether only Marekvs reads the file; see <see cref="RdbForm.AsPrivate"/>.</summary>
-    internal bool IncludesPrivateTypes { get; set; }
-
     /// <summary>Keys with deadlines up to here are not in it.</summary>
     internal long Passed { get; }
 
@@ -79,6 +76,16 @@ public sealed class KeyspaceSnapshot : IDataSnapshot
             file.WriteSize(database, keys, keysWithDeadline);
         }
 
+        ReadKeys((database, key) => Write(file, database, key), file.KeepAlive, openScratch, cancellation);
+    }
+
+    /// <summary>Reads all keys, once.</summary>
+    /// <param name="receive">See <see cref="Abstractions.Hosting.IScratchStore.ReadKeys"/>.</param>
+    /// <param name="keepAlive">Is called every <see cref="RowsInSilenceMax"/> rows.</param>
+    /// <param name="openScratch">Creates a temporary file.</param>
+    /// <param name="cancellation">Gives up.</param>
+    internal void ReadKeys(Action<int, Key> receive, Action? keepAlive, Func<FileStream> openScratch, CancellationToken cancellation)
+    {
         using var records = new SnapshotRecords(openScratch);
         var call = new SnapshotCall(_types, records, openScratch, _time);
         using var deferred = new DeferredHeads(openScratch);
@@ -86,7 +93,7 @@ public sealed class KeyspaceSnapshot : IDataSnapshot
         var row = new RecordWriter();
         while (_heads!.MoveNext([]))
         {
-            CountRow(file, cancellation);
+            CountRow(keepAlive, cancellation);
             if (_partitions.Contains(KeyHash.PartitionOf(StorageKeys.HashIn(_heads.Key))))
             {
                 Take(StorageKeys.NameIn(_heads.Key).ToArray(), ReadHead(), StorageKeys.HashIn(_heads.Key), _pagedValues!);
@@ -95,7 +102,7 @@ public sealed class KeyspaceSnapshot : IDataSnapshot
 
         foreach ((byte[] name, byte[] bytes) in moved.Sorted())
         {
-            CountRow(file, cancellation);
+            CountRow(keepAlive, cancellation);
             Take(name, HeadRow.Read(bytes), _hashOf(name), _movedValues!);
         }
 
@@ -103,14 +110,14 @@ public sealed class KeyspaceSnapshot : IDataSnapshot
         {
             HeadRow head = HeadRow.Read(bytes);
             Fill(call, name, head, ValueOf(head), ReadElements(StorageKeys.Element(StoredName.SpaceOf(name), head.ObjectId, [])));
-            Write(call, file);
+            Emit(call, receive);
         }
 
         IEnumerable<StoredElement> ReadElements(byte[] prefix)
         {
             while (_elements!.MoveNext(prefix))
             {
-                CountRow(file, cancellation);
+                CountRow(keepAlive, cancellation);
                 yield return new StoredElement(StorageKeys.SuffixIn(_elements.Key).ToArray(), RecordState.Read(_elements.Value));
             }
         }
@@ -131,7 +138,7 @@ public sealed class KeyspaceSnapshot : IDataSnapshot
             if (head.ObjectId == 0)
             {
                 Fill(call, name, head, value, head.Bundle.IsEmpty ? [] : ElementBundle.Read(_types, head.Bundle));
-                Write(call, file);
+                Emit(call, receive);
                 return;
             }
 
@@ -214,6 +221,8 @@ public sealed class KeyspaceSnapshot : IDataSnapshot
             call.Add([single.Kind.Tag], value);
         }
 
+        call.HasUnknownRecords = value.IsVisible && _types.Single is null;
+
         if (!head.Register.IsEmpty)
         {
             call.Add([StorageKeys.RegisterTag], RecordState.Read(head.Register));
@@ -225,28 +234,32 @@ public sealed class KeyspaceSnapshot : IDataSnapshot
         }
     }
 
-    private void CountRow(RdbFileWriter file, CancellationToken cancellation)
+    private void CountRow(Action? keepAlive, CancellationToken cancellation)
     {
         cancellation.ThrowIfCancellationRequested();
         if (++_rows % RowsInSilenceMax == 0)
         {
-            file.KeepAlive();
+            keepAlive?.Invoke();
         }
     }
 
-    private void Write(SnapshotCall call, RdbFileWriter file)
+    private void Emit(SnapshotCall call, Action<int, Key> receive)
     {
         Key key = call.Key;
         int database = Array.IndexOf(_spaces, StoredName.SpaceOf(call.Name));
-        if (key.Type is not { } type || key.Deadline <= Passed || database < 0)
+        if ((key.Exists || call.HasUnknownRecords) && key.Deadline > Passed && database >= 0)
         {
-            return;
+            receive(database, key);
         }
+    }
 
-        string? obstacle = IncludesPrivateTypes ? type.Rdb?.DescribeObstacle(key, isStreamed: true) : type.Rdb?.DescribeObstacleForRedis(key);
-        if (type.Rdb is null || obstacle is not null)
+    private void Write(RdbFileWriter file, int database, Key key)
+    {
+        string? obstacle = key.Type?.Rdb?.DescribeObstacleForRedis(key);
+        if (key.Type?.Rdb is null || obstacle is not null)
         {
-            string what = obstacle is null || _leftOut.Count >= Limits.NamedLeftOutKeysMax ? type.Name : $"{type.Name} (database {database}, {obstacle})";
+            string type = key.Type?.Name ?? "unknown (its module is not loaded)";
+            string what = obstacle is null || _leftOut.Count >= Limits.NamedLeftOutKeysMax ? type : $"{type} (database {database}, {obstacle})";
             _leftOut[what] = _leftOut.GetValueOrDefault(what) + 1;
             return;
         }

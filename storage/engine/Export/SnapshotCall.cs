@@ -23,6 +23,9 @@ internal sealed class SnapshotCall(KeyTypeCatalog types, SnapshotRecords records
 
     public Key Key => new(this, StoredName.ForClients(_name), _handle);
 
+    /// <summary>Whether the key has visible records of a module that is not loaded.</summary>
+    public bool HasUnknownRecords { get; set; }
+
     /// <summary>An export runs beside commands, so it takes the least working memory.</summary>
     public override long WorkingBytes => Limits.WorkingBytes(memoryMax: 1);
 
@@ -64,6 +67,7 @@ internal sealed class SnapshotCall(KeyTypeCatalog types, SnapshotRecords records
         {
             records.Add(suffix, state);
             _collection = types.Shown(_collection, tag);
+            HasUnknownRecords |= types.KindOf(tag) is null && !KeyTypeCatalog.IsReserved(tag);
         }
     }
 

@@ -22,6 +22,10 @@ public sealed class DayTwoTests
         {
             await original.WaitForOwnersAsync();
             Assert.AreEqual("OK", Ask(original.Nodes[0], "CLUSTER", "ACL", "SETUSER", "app", "on", ">app-password", "~*", "+mset"));
+
+            // Too large for RESTORE, so it is restored from its records.
+            Assert.AreEqual("OK", Ask(original.Nodes[0], "BF.RESERVE", "huge", "0.01", "600000000"));
+            Assert.AreEqual("1", Ask(original.Nodes[0], "BF.ADD", "huge", "item"));
             await using (var load = new PairWriters(original.Nodes[0].Connect, original.Nodes[3].Connect))
             {
                 await load.AdvanceAsync();
@@ -52,6 +56,7 @@ public sealed class DayTwoTests
         PairWriters.Check(client, beforeBackup, afterBackup);
         await SucceedAsync([.. restore, "--replace", "--until", time]);
         PairWriters.Check(client, beforeTime, afterTime);
+        Assert.AreEqual("1", client.Call("BF.EXISTS", "huge", "item").Text);
         using (RespClient restoredUser = copy.Nodes[1].Connect())
         {
             Assert.AreEqual("OK", restoredUser.Call("AUTH", "app", "app-password").Text);

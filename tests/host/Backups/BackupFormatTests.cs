@@ -7,7 +7,6 @@ using Marekvs.Modules.Backup.Format;
 using Marekvs.Modules.Backup.Stores;
 using Marekvs.Modules.Backup.Tools;
 using Marekvs.Testing;
-using ZstdSharp;
 
 namespace Marekvs.Host.Tests.Backups;
 
@@ -25,18 +24,18 @@ public sealed class BackupFormatTests : IDisposable
         _directory.Dispose();
     }
 
+    /// <summary>The frames were written by ZstdSharp.Port 0.9.1, as those of older backups.</summary>
     [TestMethod]
-    [DataRow(0)]
-    [DataRow(1)]
-    [DataRow(10_000_000)]
-    public void SealedFile_IsCompatibleWithTheLibraryOfEarlierVersions(int length)
+    [DataRow(0, "KLUv/SAAAQAA")]
+    [DataRow(1, "KLUv/SAGMQAAcm93IDA7")]
+    [DataRow(20_000, "KLUv/aBAEwIAhAQAEgYPEMClcOYM4O3TWmvKlPqoeAZt27YtSZIkuW3btkVEREQMNL4INL4ENL4ANL4MGl+q8YUaX6bxJTS+CBo/" +
+        "LiBgM/IYjP5XZShwYIDhGHCAcYMZMs5ghowz2BDjDDbEuMEMMW4wQ8YZzJBxBhtinMGGGDcYQxLHIQ52OMRoXNFgREOGxgkNDhoGxBw2DwMKRQAACHIBADzTAyE=")]
+    public void SealedFile_OfAnotherZstandardLibrary_Opens(int rows, string frame)
     {
-        byte[] content = new Random(length).GetItems("abcd"u8, length);
-        using var compressor = new Compressor(1);
-        using var decompressor = new Decompressor();
+        byte[] content = Encoding.ASCII.GetBytes(string.Concat(Enumerable.Range(0, rows).Select(i => $"row {i % 50};")));
 
-        Assert.IsTrue(SealedFile.Open(WithChecksum(compressor.Wrap(content)), "file").AsSpan().SequenceEqual(content));
-        Assert.IsTrue(decompressor.Unwrap(SealedFile.Seal(content).AsSpan(SHA256.HashSizeInBytes)).SequenceEqual(content));
+        CollectionAssert.AreEqual(content, SealedFile.Open(WithChecksum(Convert.FromBase64String(frame)), "file"));
+        CollectionAssert.AreEqual(content, SealedFile.Open(SealedFile.Seal(content), "file"));
     }
 
     [TestMethod]
@@ -91,12 +90,12 @@ public sealed class BackupFormatTests : IDisposable
     {
         var catalog = new Catalog(_store);
         string[] names = [.. Enumerable.Range(1, 5).Select(day => $"2026010{day}T000000Z")];
-        Layer[] layers = [.. names.Select(name => Write(Catalog.PrefixOf(name, 1), [], new() { [name] = name }))];
+        Layer[] layers = [.. names.Select(name => Write(Catalog.PrefixOf(name, "run", 1), [], new() { [name] = name }))];
         Segment[] segments = [.. Enumerable.Range(3, 3).Select(i => new Segment("id", 1, new Stamp((ulong)i * 10), Stamp.Zero, Stamp.Zero, 0))];
         Array.ForEach(segments, segment => _store.Put(segment.Key, [1]));
         _store.Put("data/notes.txt", [1]);
         Manifest Backup(int index, params Layer[] used) => new(names[index], "id", (ulong)(index + 1) * 10, 16, 0, [], [new Source(1, [], [], 0, used, [])]);
-        Array.ForEach([Backup(0, layers[0]), Backup(1, layers[0], layers[1]), Backup(3, layers[0], layers[3])], catalog.Write);
+        Array.ForEach([Backup(0, layers[0]), Backup(1, layers[0], layers[1]), Backup(3, layers[0], layers[3])], backup => Assert.IsTrue(catalog.TryAdd(backup)));
 
         catalog.Prune(keep: 1);
 
