@@ -2,6 +2,7 @@ using System.Globalization;
 using Marekvs.Testing;
 using Marekvs.Testing.Processes;
 using StackExchange.Redis;
+using RespReply = Marekvs.Testing.RespReply;
 
 namespace Marekvs.EndToEnd.Clients;
 
