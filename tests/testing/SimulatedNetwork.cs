@@ -32,7 +32,7 @@ internal sealed class SimulatedNetwork(IReadOnlyList<SimulatedNode> nodes, Rando
         foreach (SimulatedNode node in nodes)
         {
             node.Tick(now);
-            while (node.Protocols.TryTake(out Outgoing sent))
+            while (node.Protocols.Outbox.TryDequeue(out Outgoing sent))
             {
                 _links.GetValueOrDefault((node.Number, sent.Node))?.Enqueue((now + random.Next(DelayMillisecondsMax), sent.Bytes));
             }

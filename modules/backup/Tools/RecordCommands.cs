@@ -26,6 +26,11 @@ internal sealed class RecordCommands(string path) : IDisposable
         }
 
         (byte[] name, byte[] type) = (key.Name.ToArray(), Encoding.UTF8.GetBytes(key.Type!.Name));
+        if (name.Length > Limits.KeyNameBytesMax)
+        {
+            Append([.. "CLIENT"u8], [.. "CAPA"u8], [.. "import"u8]);
+        }
+
         byte[]? temporary = key.Type.Kinds.Any(static kind => kind.Copy is not null)
             ? Encoding.ASCII.GetBytes($"marekvs-restore:{RandomNumberGenerator.GetHexString(32, lowercase: true)}")
             : null;

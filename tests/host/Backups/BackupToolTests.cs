@@ -1,4 +1,5 @@
 using System.Net;
+using Marekvs.Abstractions;
 using Marekvs.Abstractions.Hosting;
 using Marekvs.Host.Startup;
 using Marekvs.Host.Tests.Plugins;
@@ -55,6 +56,22 @@ public sealed class BackupToolTests : IDisposable
         client.Run("SELECT 2");
         Assert.AreEqual(Testing.Resp.Nil, client.Run("BAG.GET bag later"));
         Assert.IsTrue(Enumerable.Range(0, 300).All(i => client.Run($"BAG.GET bag {i}") == Testing.Resp.Bulk($"{i}{value}")));
+    }
+
+    [TestMethod]
+    public async Task Restore_OfKeyNamesAboveTheLimit_KeepsThem()
+    {
+        string[] modules = [.. Basic, "tally"];
+        await using TestNode node = await TestNode.StartAsync(modules);
+        using RedisConnection client = node.Connect();
+        string name = new('n', Limits.KeyNameBytesMax);
+        Write(client, ["CLIENT CAPA import", $"SET {name}1 text", $"TALLY.ADD {name}2 wren 3"]);
+        BackUp(node, First);
+
+        Assert.AreEqual(ExitCodes.Success, Restore(node, modules, "--replace"), $"{_output}");
+
+        Assert.AreEqual("$4\r\ntext\r\n", client.Run($"GET {name}1"));
+        Assert.AreEqual(":3\r\n", client.Run($"TALLY.GET {name}2 wren"));
     }
 
     [TestMethod]
