@@ -24,6 +24,9 @@ internal static class StackExchangeOptions
     public static ConfigurationOptions ForFailover(params EndPoint[] nodes)
     {
         ConfigurationOptions options = For(nodes);
+
+        // Before it chooses another node, the client waits this long for the dead one.
+        options.ConnectTimeout = PatienceMilliseconds / 4;
         options.AbortOnConnectFail = false;
         options.ConfigCheckSeconds = 1;
         options.BacklogPolicy = BacklogPolicy.FailFast;
