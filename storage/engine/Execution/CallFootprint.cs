@@ -62,7 +62,7 @@ internal sealed class CallFootprint
     /// insist on one: it is withheld while a competing request waits for that very lock.</summary>
     public KeyAccess Access => _lacksPermit ? KeyAccess.Write : _usesStreams ? KeyAccess.ReadOnly : KeyAccess.Read;
 
-    /// <summary>Null while a connected node is too old for barriers and validation: reads then take a shared lock.</summary>
+    /// <summary>Null if the cluster provider does not validate reads, which then take a shared lock.</summary>
     public IReadValidation? Validation => _context.Cluster.Fences?.Validation;
 
     /// <summary>A run begins.</summary>
