@@ -57,7 +57,7 @@ publish_operator() {
 make_archive() {
   local name=marekvs-$tag-$1
   "$publish" "$1" "$stage/$name"
-  cp -r README.md docs "$stage/$name"
+  cp -r README.md CHANGELOG.md docs "$stage/$name"
   if [[ $1 == win-* ]]; then
     (cd "$stage" && zip -qr - "$name") >"$dist/$name.zip"
   else
@@ -73,7 +73,7 @@ make_deb() {
   install -D -t "$stage/DEBIAN" deploy/packaging/debian/{postinst,prerm,postrm}
   mkdir -p "$stage/usr/bin" "$share"/{doc/marekvs,man/man1,bash-completion/completions}
   ln -s ../lib/marekvs/marekvs "$stage/usr/bin/marekvs"
-  cp -r README.md docs "$share/doc/marekvs"
+  cp -r README.md CHANGELOG.md docs "$share/doc/marekvs"
   "$program/marekvs" --man | gzip -9n >"$share/man/man1/marekvs.1.gz"
   "$program/marekvs" --completion bash >"$share/bash-completion/completions/marekvs"
   echo /etc/marekvs/modules.json >"$stage/DEBIAN/conffiles"

@@ -133,18 +133,19 @@ internal static class JsonReads
 
         if (paths is [(_, JsonPath only)])
         {
-            WriteMatches(key, root, only, only.IsLegacy, text);
+            WriteMatches(key, only.Select(key, root), only, only.IsLegacy, text);
             return Reply.Bulk(text.Written);
         }
 
         bool areLegacy = paths.TrueForAll(static one => one.Path.IsLegacy || one.Path.Computed is not null);
         var written = new HashSet<byte[]>(BytesComparer.Instance);
+        var evaluator = new PathEvaluator(key, root);
         text.Begin(JsonType.Object);
         foreach ((int argument, JsonPath path) in paths)
         {
             if (written.Add(call.Args[argument].ToArray()))
             {
-                WriteMatches(key, root, path, areLegacy && path.IsLegacy, text.Member(call.Args[argument]));
+                WriteMatches(key, path.Select(key, evaluator), path, areLegacy && path.IsLegacy, text.Member(call.Args[argument]));
             }
         }
 
@@ -154,10 +155,11 @@ internal static class JsonReads
 
     private static Reply WriteExpanded(RespWriter writer, Key key, JsonNode root, List<JsonPath> paths, ReplyFormat format)
     {
+        var evaluator = new PathEvaluator(key, root);
         writer.Array(paths.Count);
         foreach (JsonPath path in paths)
         {
-            MatchList matches = path.Select(key, root);
+            MatchList matches = path.Select(key, evaluator);
             writer.Array(matches.Count);
             matches.ForEach(key, (key, node) => ReplyFormats.Write(key, node, format, writer));
         }
@@ -168,11 +170,8 @@ internal static class JsonReads
     private static byte[] OptionValue(in CommandCall call, int index) =>
         index < call.Args.Count ? call.Args[index].ToArray() : throw new JsonCommandException("ERR syntax error");
 
-    private static void WriteMatches(Key key, JsonNode root, JsonPath path, bool isLegacy, JsonText text)
-    {
-        MatchList matches = path.Select(key, root);
+    private static void WriteMatches(Key key, MatchList matches, JsonPath path, bool isLegacy, JsonText text) =>
         _ = isLegacy ? text.Write(key, matches.First ?? throw NoPath(path)) : matches.WriteTo(key, text);
-    }
 
     public static void WriteResp(Key key, JsonNode node, RespWriter writer)
     {

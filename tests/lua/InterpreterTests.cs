@@ -21,6 +21,7 @@ public sealed class InterpreterTests
     [DataRow("local t = {} for i = 1, 60 do t = {t, t} end return cjson.encode(t)")]
     [DataRow("local t = {} for i = 1, 9 do t[i] = t end return cmsgpack.pack(t)")]
     [DataRow("table.insert({}, -2^31, 1)")]
+    [DataRow("local half = ('ab'):rep(1e6) return ('ab'):rep(2e7):find(half .. 'bb' .. half, 1, true)")]
     [DataRow("local t, s = {}, ('x'):rep(1e6) local a, b = s .. 'a', s .. 'b' for i = 1, 1e5 do t[i] = i % 2 == 0 and a or b end table.sort(t)")]
     [DataRow("local c = coroutine.wrap(function() while true do coroutine.yield() end end) while true do c() end")]
     public void Stop_EndsWhateverRuns(string script)

@@ -90,6 +90,15 @@ public sealed class WorkLimitTests : CommandTests
     }
 
     [TestMethod]
+    public void JsonGet_WithManyPaths_ChargesThemTogether()
+    {
+        Given($"JSON.SET k $ '[{string.Join(',', Enumerable.Range(0, 300))}]'");
+        string[] paths = [.. Enumerable.Range(1000, 500).Select(static number => $"$[?($[*] == {number})]")];
+        Assert.StartsWith("$", Send(["JSON.GET", "k", .. paths[..3]]));
+        Assert.StartsWith("-ERR the JSON path visits more than", Send(["JSON.GET", "k", .. paths]));
+    }
+
+    [TestMethod]
     public void JsonMget_OfARepeatedKey_FormatsItOnce()
     {
         string[] texts = [.. "ab".Select(static letter => $"[{string.Join(',', Enumerable.Repeat($"\"{letter}\"", 10_000))}]")];

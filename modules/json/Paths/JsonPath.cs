@@ -48,10 +48,17 @@ internal sealed record JsonPath(byte[] Bytes, bool IsLegacy, Segment[] Segments,
     }
 
     /// <summary>The matching values, in document order.</summary>
-    public MatchList Select(Key key, JsonNode root) =>
-        Computed is not null ? new FilterEvaluator(new PathEvaluator(root, key.CountOf(JsonRecords.Part))).Evaluate(key, Computed, root)
-        : IsRoot ? new MatchList(root)
-        : new MatchList(key, (key, found) => new PathEvaluator(root, key.CountOf(JsonRecords.Part)).Select(key, root, Segments, found));
+    public MatchList Select(Key key, JsonNode root) => IsRoot ? new MatchList(root) : Select(key, new PathEvaluator(key, root));
+
+    /// <summary>The same, within the work limit of an evaluator that several paths may share.</summary>
+    public MatchList Select(Key key, PathEvaluator evaluator)
+    {
+        JsonNode root = evaluator.Root;
+        int passes = 0;
+        return Computed is not null
+            ? new FilterEvaluator(evaluator).Evaluate(key, Computed, root)
+            : new MatchList(key, (key, found) => (passes++ == 0 ? evaluator : new PathEvaluator(key, root)).Select(key, root, Segments, found));
+    }
 }
 
 /// <summary>One step of a path.</summary>

@@ -5,10 +5,10 @@ using Marekvs.Modules.Json.Values;
 
 namespace Marekvs.Modules.Json.Paths;
 
-/// <summary>Evaluates one path on one document, depth first, and bounds the work.</summary>
+/// <summary>Evaluates paths on one document, depth first, and bounds the work.</summary>
 /// <remarks>Work is counted in visits of a value that is at hand. Slower steps count as several, so that the limit is reached in about the same
 /// time by any path. Each record of the document raises the limit by one pass over it, so only repeated work is penalised.</remarks>
-internal sealed class PathEvaluator(JsonNode root, long records)
+internal sealed class PathEvaluator(Key document, JsonNode root)
 {
     /// <summary>Reading this many bytes of a value counts as one more visit.</summary>
     private const int BytesPerVisit = 256;
@@ -28,7 +28,7 @@ internal sealed class PathEvaluator(JsonNode root, long records)
 
     private FilterEvaluator? _filters;
     private bool _hasListedRoot;
-    private long _visits = -records * (VisitsPerRecord + VisitsPerListed);
+    private long _visits = -document.CountOf(JsonRecords.Part) * (VisitsPerRecord + VisitsPerListed);
 
     public JsonNode Root => root;
 

@@ -8,6 +8,9 @@ internal static class PatternSearch
 {
     private const int CaptureNumbers = 2 * PatternMatcher.CapturesMax;
 
+    /// <summary>A plain search compares at most about this many bytes before it can be stopped.</summary>
+    private const int ComparedBytesPerPoll = 1 << 28;
+
     private static readonly SearchValues<byte> SpecialCharacters = SearchValues.Create("^$*+?.([%-"u8);
 
     /// <summary><c>string.find</c> and <c>string.match</c>.</summary>
@@ -18,7 +21,7 @@ internal static class PatternSearch
         int at = Math.Clamp(StringLibrary.PositionOf(call.Integer(3, 1), text.Length) - 1, 0, text.Length);
         if (findsPlace && (!call[4].IsFalse || !pattern.AsSpan().ContainsAny(SpecialCharacters)))
         {
-            int found = text.AsSpan(at).IndexOf(pattern);
+            int found = FindPlain(call, text.AsSpan(at), pattern);
             return found < 0
                 ? call.Return(LuaValue.Nil)
                 : call.Return(new LuaValue(found + at + 1.0), new LuaValue((double)(found + at + pattern.Length)));
@@ -120,6 +123,23 @@ internal static class PatternSearch
 
         result.Add(text.AsSpan(at));
         return call.Return(new LuaValue(result.ToArray()), new LuaValue((double)count));
+    }
+
+    private static int FindPlain(HostCall call, ReadOnlySpan<byte> text, ReadOnlySpan<byte> wanted)
+    {
+        int starts = 1 + (ComparedBytesPerPoll / Math.Max(1, wanted.Length));
+        for (int from = 0; from <= text.Length - wanted.Length; from += starts)
+        {
+            int found = text.Slice(from, Math.Min(text.Length - from, starts + wanted.Length - 1)).IndexOf(wanted);
+            if (found >= 0)
+            {
+                return from + found;
+            }
+
+            call.Poll();
+        }
+
+        return -1;
     }
 
     /// <summary>Answers with the captures, or the whole match when there are none.</summary>
