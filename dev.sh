@@ -7,9 +7,9 @@ usage() {
   cat <<'TEXT'
 usage: ./dev.sh COMMAND [ARGUMENT...]
 
-  build            build everything
-  test [PROJECT]   run all tests, or those of tests/PROJECT; what follows goes to the test runner
-  test quick       run what needs no other process and no network
+  build            build everything, with analyzers
+  test [TIER]      run the tests up to a tier: quick (the default), integration or long; what follows goes to the test runner
+  test PROJECT     run those of tests/PROJECT; with --filter, of any tier
   run              build and start a node; what follows goes to the node
   cluster [N]      build and start N nodes (3) on loopback that find each other; Ctrl-C stops them
   demo             start three nodes, write on both sides of an outage, and show the merged result
@@ -17,7 +17,7 @@ usage: ./dev.sh COMMAND [ARGUMENT...]
   compat [UNIT]    run units of Redis's own test suite, all or those named; tests/compat/README.md says more
   sim [SEED [KEY]] simulate whole clusters: many seeds, those from FIRST-LAST, or one with its trace, and that of a key
   soak MINUTES     five real nodes under load and faults, with a checker (as root); without MINUTES it says more
-  upgrade COMMIT   upgrade real clusters from that commit node by node under load, with the same checker
+  upgrade COMMIT   upgrade real clusters from a commit with the same protocol node by node under load, with the same checker
   docs             regenerate docs/commands.md and docs/settings.md
   pack             make packages, archives and the image; lists what there is
   bench            run a benchmark, such as "bench sustained" or "bench cluster"; without a name, list them
@@ -42,68 +42,38 @@ run_cluster() {
   wait
 }
 
-# Engine, modules, host and what they are made of, each within its test's process, two at a time: the processes are short
-# and many, so their code is compiled quickly rather than well, and files lie in memory where there is room.
-run_quick_tests() {
-  local logs status=0 lane lanes=() room
-  dotnet build -c Release --nologo -v q tests/quick.slnf
-  logs=$(mktemp -d)
-  trap 'rm -rf "$logs"' RETURN
-  export DOTNET_TieredPGO=0 DOTNET_EnableWriteXorExecute=0 DOTNET_gcConcurrent=0
-  room=$(df --output=avail /dev/shm 2>/dev/null | tail -n 1) || room=0
-  if ((room > 2000000)); then
-    export TMPDIR=/dev/shm
-  fi
-  run_quick_projects Storage.Engine Abstractions Lua >"$logs/1" 2>&1 -- "$@" &
-  lanes+=($!)
-  run_quick_projects Host Modules >"$logs/2" 2>&1 -- "$@" &
-  lanes+=($!)
-  for lane in 1 2; do
-    wait "${lanes[lane - 1]}" || status=1
-    cat "$logs/$lane"
+# The tests of commands with a checkpoint before each command, and the crash tests on sharded nodes. The first variant leaves out bulk
+# tests, one that counts allocations, and one that keeps a shard locked, which a checkpoint would wait for.
+run_variants() {
+  local name packed_keys='TestCategory!=integration&TestCategory!=long'
+  for name in Large Often Random Change_OfAMegabyte JsonSetting_OfAScriptThatStillRuns; do
+    packed_keys+="&FullyQualifiedName!~$name"
   done
-  return "$status"
-}
-
-# run_quick_projects NAME... -- ARGUMENT...
-run_quick_projects() {
-  local name names=() status=0
-  while [[ $1 != -- ]]; do
-    names+=("$1")
-    shift
-  done
-  shift
-  for name in "${names[@]}"; do
-    dotnet exec "artifacts/bin/Marekvs.$name.Tests/release/Marekvs.$name.Tests.dll" \
-      --filter "TestCategory!=redis-server&TestCategory!=long" "$@" || status=1
-  done
-  return "$status"
+  MAREKVS_TEST_RESTING=1 dotnet test -c Release --no-build --project tests/modules --filter "$packed_keys"
+  MAREKVS_TEST_PARTIAL=1 dotnet test -c Release --no-build --project tests/cluster \
+    --filter "FullyQualifiedName~Faults.CrashTests|FullyQualifiedName~Faults.CutTests"
 }
 
 command=${1:-}
 shift || true
 case "$command" in
-  build) dotnet build -c Release "$@" ;;
+  build) dotnet build -c Release -p:Analyze=true "$@" ;;
   test)
-    if (($# > 0)); then
-      project=$1
-      shift
-      if [[ $project == quick ]]; then
-        run_quick_tests "$@"
-        exit
-      fi
-      dotnet run -c Release --project "tests/$project" -- "$@"
-    else
-      dotnet test -c Release
-    fi
+    case ${1:-quick} in
+      quick | integration | long)
+        MAREKVS_TEST_TIER=${1:-quick} dotnet test -c Release "${@:2}"
+        [[ ${1:-} != long ]] || run_variants
+        ;;
+      *) dotnet run -c Release --project "tests/$1" -- "${@:2}" ;;
+    esac
     ;;
   run) dotnet run -c Release --project host -- "$@" ;;
   cluster) run_cluster "${1:-3}" ;;
-  # The rest of the style is checked by every build.
+  # The analyzers check the rest of the style.
   format) dotnet format whitespace --folder . --exclude artifacts --verify-no-changes "$@" ;;
   compat) dotnet run -c Release --project tests/compat -- suite "$@" ;;
   sim)
-    export MAREKVS_TEST_LONG=1
+    export MAREKVS_TEST_TIER=long
     # Nodes keep a part each, unless MAREKVS_SIM_KIND names regions, or seeds in which they keep everything.
     variable=MAREKVS_OWNERSHIP_SEED one=ManySeeds_NothingIsLost many=ManySeeds_NothingIsLost
     if [[ ${MAREKVS_SIM_KIND:-} == regions ]]; then

@@ -1,8 +1,10 @@
 using Marekvs.Compat.Documents;
+using Marekvs.Testing;
 
 namespace Marekvs.Compat;
 
 [TestClass]
+[TestCategory(Tier.Quick)]
 public sealed class GeneratedDocumentTests
 {
     [TestMethod]

@@ -1,10 +1,12 @@
 using Marekvs.Compat.Suite;
+using Marekvs.Testing;
 
 namespace Marekvs.Compat;
 
 /// <summary>The quick tests of the units whose subject is all there; <c>./dev.sh compat</c> runs the others too.
 /// </summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class SuiteTests
 {
     [TestMethod]

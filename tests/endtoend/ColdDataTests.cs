@@ -6,6 +6,7 @@ namespace Marekvs.EndToEnd;
 
 /// <summary>A data set of ten times the memory limit is readable, and most of it is on disk only.</summary>
 [TestClass]
+[TestCategory(Tier.Extended)]
 public sealed class ColdDataTests
 {
     private const long Megabyte = 1024 * 1024;

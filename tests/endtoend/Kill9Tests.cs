@@ -8,6 +8,7 @@ namespace Marekvs.EndToEnd;
 /// <summary>An acknowledged write survives the death of its node, at any moment: of strings, hashes, sets and sorted sets,
 /// alone and in transactions, which are there whole or not at all.</summary>
 [TestClass]
+[TestCategory(Tier.Quick)]
 public sealed class Kill9Tests
 {
     private const int Connections = 6;
@@ -22,6 +23,7 @@ public sealed class Kill9Tests
     /// <summary>Hardly anything fits into memory, files are small and checkpoints never rest: keys are dropped, brought
     /// in and written again all the time, and segments are let go as soon as they may be.</summary>
     [TestMethod]
+    [TestCategory(Tier.Extended)]
     [DataRow("rocksdb", 8, 401)]
     [DataRow("litedb", 4, 501)]
     public Task Kill9_WithHardlyAnyMemory_KeepsEveryAcknowledgedWrite(string storage, int longRounds, int seed)
@@ -76,6 +78,7 @@ public sealed class Kill9Tests
 
     /// <summary>The same run on a node that forgets: the check is worth nothing if it passes.</summary>
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     public async Task Kill9_JournalCutBehindTheNodesBack_IsNoticed()
     {
         const int MoreThanInFlight = 500;

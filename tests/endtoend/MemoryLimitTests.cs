@@ -7,6 +7,7 @@ namespace Marekvs.EndToEnd;
 
 /// <summary>The peak RSS of a real process stays within its budget. <c>./dev.sh bench budget</c> runs the same data at 10 GB.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 [OSCondition(OperatingSystems.Linux)]
 public sealed class MemoryLimitTests
 {
@@ -62,6 +63,7 @@ public sealed class MemoryLimitTests
     }
 
     [TestMethod]
+    [TestCategory(Tier.Extended)]
     public async Task TinyElementsAndLargeValues_FromManyClients_AreWrittenWithinTheLimit()
     {
         using var directory = new TemporaryDirectory();
@@ -88,6 +90,7 @@ public sealed class MemoryLimitTests
     }
 
     [TestMethod]
+    [TestCategory(Tier.Extended)]
     public async Task LargeValue_WhenMemoryIsFullOfKeys_IsAccepted()
     {
         const int Batches = 1000;

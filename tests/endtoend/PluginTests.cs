@@ -8,6 +8,7 @@ namespace Marekvs.EndToEnd;
 /// <summary>A third party's command family in a real process: its collections are as durable as our own types.
 /// </summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class PluginTests
 {
     private const int Tallies = 20;

@@ -5,6 +5,7 @@ using Marekvs.Testing.Processes;
 namespace Marekvs.EndToEnd;
 
 [TestClass]
+[TestCategory(Tier.Extended)]
 public sealed class SearchCrashTests
 {
     [TestMethod]

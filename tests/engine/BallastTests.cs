@@ -6,6 +6,7 @@ namespace Marekvs.Storage.Engine.Tests;
 
 /// <summary>The disk's reserve is kept from other programs, and not from the node.</summary>
 [TestClass]
+[TestCategory(Tier.Quick)]
 public sealed class BallastTests
 {
     private const long Segment = 8 * 1024 * 1024;

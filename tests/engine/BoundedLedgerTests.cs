@@ -34,6 +34,7 @@ public sealed class BoundedLedgerTests : IAsyncDisposable
     public ValueTask DisposeAsync() => _runner.DisposeAsync();
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow("k")]
     [DataRow("{k}")]
     public async Task Sums_OfUnlistedKeys_FollowWritesAndDeletes(string prefix)
@@ -54,6 +55,7 @@ public sealed class BoundedLedgerTests : IAsyncDisposable
     }
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     public async Task Sums_OfUnlistedCollections_LeaveNothingBehind()
     {
         const int Hashes = 2 * Limits.LedgerColdRowsMin;
@@ -84,6 +86,7 @@ public sealed class BoundedLedgerTests : IAsyncDisposable
     }
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow("allkeys-lru", "EX 1000")]
     [DataRow("allkeys-lfu", "EX 1000")]
     [DataRow("volatile-lru", "EX 1000")]

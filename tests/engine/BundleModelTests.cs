@@ -21,6 +21,7 @@ public sealed class BundleModelTests
     private const int Steps = 1500;
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow(true, "HSET k f? ?", "HGETALL k", "HDEL k f? f? f?", "HSET k f? ? f? ~", "HINCRBY k f? ?", "HSETNX k ~ ?", "HPEXPIRE k 1 FIELDS 1 f?")]
     [DataRow(false, "HSET k f? ?", "HGETALL k", "HDEL k f? f? f?", "HINCRBY k c? -?", "HDEL k c?", "HGETDEL k FIELDS 2 f? f?")]
     [DataRow(true, "ZADD k ? m?", "ZRANGE k 0 -1 WITHSCORES", "ZPOPMIN k 2", "ZINCRBY k ?.5 m?", "ZADD k GT -? ~", "ZREMRANGEBYSCORE k ? 90")]

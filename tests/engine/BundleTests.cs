@@ -28,6 +28,7 @@ public sealed class BundleTests
     }
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow(1, false)]
     [DataRow(2, false)]
     [DataRow(3, true)]

@@ -12,6 +12,7 @@ public sealed class EmptyRecordTests
     private const int Removed = 5000;
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow("ZADD k # m#", "ZREM k m#")]
     [DataRow("ZADD k # m#", "ZPOPMIN k")]
     [DataRow("HSET k f# v", "HDEL k f#")]

@@ -23,6 +23,7 @@ public sealed class KeyTableTests : IAsyncDisposable
     public ValueTask DisposeAsync() => _runner.DisposeAsync();
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow(1)]
     [DataRow(2)]
     public async Task Keys_ThroughRandomChangesOfForm_MatchAModel(int seed)

@@ -13,8 +13,9 @@ namespace Marekvs.Storage.Engine.Tests;
 [TestClass]
 public sealed class KeyspaceModelTests
 {
-    private const int Steps = 3000;
     private const int KeyNames = 60;
+
+    private static readonly int Steps = TestSize.Of(750, 3000, whenLong: 3000);
 
     [TestMethod]
     [DataRow(1, 1 << 30, 4096)]

@@ -12,6 +12,7 @@ public sealed class LargeBagTests
     private const int Names = 12_000;
 
     [TestMethod]
+    [TestCategory(Tier.Extended)]
     public async Task Bag_FarLargerThanMemory_StaysWithinTheBound()
     {
         await using var runner = new KeyspaceRunner(

@@ -17,6 +17,7 @@ public sealed class PagedValueModelTests
     private byte[] _model = [];
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow(1, 1 << 30)]
     [DataRow(2, 1 << 30)]
     [DataRow(3, 256 * 1024)]

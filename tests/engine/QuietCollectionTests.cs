@@ -13,6 +13,7 @@ namespace Marekvs.Storage.Engine.Tests;
 public sealed class QuietCollectionTests
 {
     [TestMethod]
+    [TestCategory(Tier.Extended)]
     [DataRow(20_000, "", 1, DisplayName = "after a load")]
     [DataRow(20_000, "client", 0, DisplayName = "not while a client reads")]
     [DataRow(20_000, "glance", 0, DisplayName = "not while a peer glances")]

@@ -123,6 +123,7 @@ public sealed class StoreMigrationTests : IAsyncDisposable
     }
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow("format1/litedb", 1.4)]
     [DataRow("format2/litedb", 1.75, DisplayName = "under 100 pages")]
     public void LiteDb_WithItsLog_StaysWellUnderTwiceTheDisk(string fixture, double growthMax)

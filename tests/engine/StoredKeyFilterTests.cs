@@ -57,6 +57,7 @@ public sealed class StoredKeyFilterTests
     }
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     public async Task Filter_OfAStoreWhoseKeysComeAndGo_StaysSmall()
     {
         const int Keys = 50_000;

@@ -26,6 +26,7 @@ public sealed class WriteBackpressureTests : IDisposable
     public void Dispose() => _store.Dispose();
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow("RPUSH k", "1", null, null)]
     [DataRow("MSET", "{k}# 1", null, null)]
     [DataRow("HSET k", "# 1", "HSET k", "# 2")]
@@ -189,6 +190,7 @@ public sealed class WriteBackpressureTests : IDisposable
 
     /// <summary>On a full disk, the checkpoint may fit only once those keys are gone.</summary>
     [TestMethod]
+    [TestCategory(Tier.Extended)]
     public async Task Expiry_WhileCheckpointsFail_FreesKeysInMemory()
     {
         await using var runner = new KeyspaceRunner(new RunnerSettings(Shards: 1, MemoryMax: Megabyte), _store, new StringsModule());

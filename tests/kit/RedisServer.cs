@@ -7,9 +7,6 @@ namespace Marekvs.Testing;
 /// replies with.</summary>
 public sealed class RedisServer : IDisposable
 {
-    /// <summary>The category of tests that start one: <c>./dev.sh test quick</c> leaves them out.</summary>
-    public const string Category = "redis-server";
-
     private static readonly TimeSpan Patience = Eventually.Patience;
     private static readonly Lazy<string> Redis7 = new(FindRedis7);
 

@@ -12,7 +12,7 @@ public sealed partial class RandomScriptTests
     private const int Scripts = 2_000;
 
     [TestMethod]
-    [TestCategory(RedisServer.Category)]
+    [TestCategory(Tier.Integration)]
     [DataRow(1)]
     [DataRow(2)]
     public void RandomScripts_AnswerAsOnRedis(int seed)

@@ -8,7 +8,7 @@ namespace Marekvs.Modules.Tests;
 /// and whether keys are held, glanced at or copied. Commands come in pipelines, transactions and scripts, mistakes included.
 /// </summary>
 [TestClass]
-[TestCategory("long")]
+[TestCategory(Tier.Extended)]
 [DoNotParallelize]
 public sealed class ClusterDifferentialTests
 {

@@ -33,13 +33,14 @@ namespace Marekvs.Modules.Tests;
 [TestClass]
 public sealed class DifferentialTests
 {
-    private const int Steps = 8_000;
     private const int RestartEvery = 500;
+
+    private static readonly int Steps = TestSize.Of(4_000, whenLong: 8_000);
 
     private static readonly int[] Databases = [0, 1, 9];
 
     [TestMethod]
-    [TestCategory(RedisServer.Category)]
+    [TestCategory(Tier.Integration)]
     [DataRow(1, 2)]
     [DataRow(2, 3)]
     [DataRow(3, 2)]

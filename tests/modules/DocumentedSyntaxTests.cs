@@ -13,7 +13,7 @@ public sealed class DocumentedSyntaxTests
     private const int Steps = 10_000;
 
     [TestMethod]
-    [TestCategory(RedisServer.Category)]
+    [TestCategory(Tier.Integration)]
     [DataRow(1, 2)]
     [DataRow(2, 3)]
     [DataRow(3, 2)]

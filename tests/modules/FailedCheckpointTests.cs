@@ -10,10 +10,11 @@ namespace Marekvs.Modules.Tests;
 [TestClass]
 public sealed class FailedCheckpointTests
 {
-    private const int Steps = 3000;
+    private static readonly int Steps = TestSize.Of(750, whenLong: 3000);
 
     /// <summary>Each row draws the commands with one initial, so that its few keys are written often between two checkpoints.</summary>
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow('H', 0)]
     [DataRow('H', 4096)]
     [DataRow('Z', 8)]
@@ -31,6 +32,7 @@ public sealed class FailedCheckpointTests
     }
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow(1, 0)]
     [DataRow(2, 4096)]
     public async Task RandomExpiry_AroundFailedAndInterruptedCheckpoints_RestoresNothingAndLosesNothing(int seed, int residentElementsMax)

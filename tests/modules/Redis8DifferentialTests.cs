@@ -5,7 +5,7 @@ namespace Marekvs.Modules.Tests;
 /// <summary>What hashes, strings and the commands that store a result have gained since Redis 7.0, beside Redis 8.8.
 /// Deadlines lie far ahead or are past, so that no clock matters.</summary>
 [TestClass]
-[TestCategory(RedisServer.Category)]
+[TestCategory(Tier.Integration)]
 public sealed class Redis8DifferentialTests
 {
     private const int Steps = 3000;

@@ -18,6 +18,7 @@ public sealed class SlicedElementTests
 
     /// <summary>In a command, a word with <c>%</c> stands for one for each element, and commas separate words.</summary>
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow(Hash, "HDEL a 7 none %")]
     [DataRow($"{Hash}; HSET a kept v", "HDEL a % 7")]
     [DataRow($"{Hash}; EXPIRE a 50", "HSET a new 1 %,x new 2 7 y")]

@@ -69,6 +69,7 @@ public sealed class StagedTransactionTests
         select (family, seed, seed % 2 == 0 && family is not ("streams" or "series"));
 
     [TestMethod]
+    [TestCategory(Tier.Extended)]
     [DynamicData(nameof(Runs))]
     public async Task RandomTransactions_InSlices_MatchThoseInMemory(string family, int seed, bool isInCluster)
     {
@@ -120,6 +121,7 @@ public sealed class StagedTransactionTests
     }
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow("SUNIONSTORE tmp a a; SADD tmp x; RENAME tmp b; EXPIRE b 50; INCR n; SREM a m1")]
     [DataRow("COPY a b; SETRANGE s 5 x; SETRANGE s 90000 y; APPEND s z; EXPIRE s 90; INCR n; INCR n; HEXPIRE h 90 FIELDS 1 c")]
     [DataRow("COPY a b; HSET o new 1; HDEL o f; HSET o f 2; HINCRBY o c 1; HINCRBY o d 1; HSET o last 1; PERSIST o")]
@@ -259,6 +261,7 @@ public sealed class StagedTransactionTests
     }
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow("RPUSH k #", "'LPOP', 'k'")]
     [DataRow("RPUSH k #", "'RPOPLPUSH', 'k', 'k'")]
     [DataRow("ZADD k # m#", "'ZPOPMAX', 'k'")]

@@ -13,6 +13,7 @@ using YamlDotNet.Serialization;
 namespace Marekvs.Operator.Tests;
 
 [TestClass]
+[TestCategory(Tier.Quick)]
 public sealed class ManifestTests
 {
     private const string Manifests = "manifests/marekvs.yaml";
@@ -66,6 +67,7 @@ public sealed class ManifestTests
         "jobs pods", string.Join(' ', Deploy.Role.Rules.Where(rule => rule.Verbs.Contains("delete")).SelectMany(rule => rule.Resources)));
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     public async Task Chart_WithItsDefaults_IsCleanAndMakesTheManifests()
     {
         Assert.Contains("0 chart(s) failed", await HelmAsync("lint --strict"));
@@ -75,6 +77,7 @@ public sealed class ManifestTests
     }
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     public async Task Chart_WithOptions_HasThePodsOfTheOperator()
     {
         ClusterSpec spec = Example.Spec with
@@ -95,11 +98,13 @@ public sealed class ManifestTests
     }
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     public async Task Chart_ForOpenShift_HasThePodsOfTheOperator() => AssertSame(
         Example with { Spec = Example.Spec with { Security = new(AssignedByPlatform: true) } },
         Deploy.Parse(await HelmAsync("template marekvs --set security.assignedByPlatform=true")));
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow(null, "fieldPath: status.podIP")]
     [DataRow("us.example.com", "$(POD_NAME).us.example.com")]
     public async Task Chart_ForARegion_HasThePodsOfTheOperator(string? domain, string advertised)
@@ -118,6 +123,7 @@ public sealed class ManifestTests
     }
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     public async Task Chart_WithTheValuesOfASubchart_TakesNoNameFromTheRelease()
     {
         const string Options = "--set serviceMonitor.enabled=true,tlsSecretName=tls";
@@ -126,6 +132,7 @@ public sealed class ManifestTests
     }
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow("security=null", "runAsUser: 65532")]
     [DataRow("serviceMonitor.enabled=true", "targetLabel: instance")]
     [DataRow("clusterSecret=null", "key: \"cluster-secret\"")]
@@ -144,6 +151,7 @@ public sealed class ManifestTests
         Assert.Contains(answer, await HelmAsync($"template marekvs --set {values}"));
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow("long and random", "size=3", "kind: StatefulSet")]
     [DataRow("", "size=3", "the key cluster-secret of the Secret marekvs is empty")]
     [DataRow("", "tlsSecretName=tls", "kind: StatefulSet")]
@@ -155,6 +163,7 @@ public sealed class ManifestTests
     }
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow("old", "old", "old new", true)]
     [DataRow("old new", "old new", "new old", true)]
     [DataRow("new old", "new old", "new", true)]

@@ -9,6 +9,7 @@ using Marekvs.Testing.Processes;
 namespace Marekvs.Operator.Tests;
 
 [TestClass]
+[TestCategory(Tier.Extended)]
 public sealed class RealNodesTests
 {
     private const int KeysPerStage = 300;

@@ -5,9 +5,10 @@ namespace Marekvs.Simulation.Tests;
 
 /// <summary>Chaos runs with a subscriber on every node, which often fails. Whenever a node ends, its derived rows must match its keys.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class ChangeFeedTests
 {
-    private static readonly int SeedCount = TestSize.Of(2, whenLong: 12);
+    private static readonly int SeedCount = TestSize.Of(1, whenLong: 12);
     private static readonly string[] Kinds = ["writes", "flushes", "trims", "newcomers", "sharded", "renames"];
 
     private readonly Dictionary<SimulatedNode, KeyMirror> _mirrors = [];

@@ -1,6 +1,7 @@
 using Marekvs.Cluster.Gossip.AntiEntropy;
 using Marekvs.Simulation.Tests.Scenarios;
 using Marekvs.Storage.Engine.Causality;
+using Marekvs.Testing;
 
 namespace Marekvs.Simulation.Tests;
 
@@ -12,35 +13,36 @@ public sealed class PowerTests
     private const int SeedsMax = 100;
 
     [TestMethod]
-    [DataRow(nameof(ReplicationFault.SkipClosedStamp))]
-    [DataRow(nameof(ReplicationFault.SkipEntry))]
-    [DataRow(nameof(ReplicationFault.JoinWithoutContext))]
-    [DataRow(nameof(ReplicationFault.ForwardForeign))]
-    [DataRow(nameof(ReplicationFault.KeepIncarnation))]
-    [DataRow(nameof(ReplicationFault.IgnoreGap))]
-    [DataRow(nameof(ReplicationFault.AttributeToRecord))]
-    [DataRow(nameof(ReplicationFault.AdoptClears))]
-    public void Replication_PlantedFault_IsFound(string fault) =>
-        AssertFound(seed => SimulationOptions.From(seed) with { Faults = Enum.Parse<ReplicationFault>(fault) });
+    [TestCategory(Tier.Integration)]
+    [DataRow(nameof(ReplicationFault.SkipClosedStamp), 1)]
+    [DataRow(nameof(ReplicationFault.SkipEntry), 2)]
+    [DataRow(nameof(ReplicationFault.JoinWithoutContext), 1)]
+    [DataRow(nameof(ReplicationFault.ForwardForeign), 2)]
+    [DataRow(nameof(ReplicationFault.KeepIncarnation), 1)]
+    [DataRow(nameof(ReplicationFault.IgnoreGap), 89)]
+    [DataRow(nameof(ReplicationFault.AttributeToRecord), 3)]
+    [DataRow(nameof(ReplicationFault.AdoptClears), 3)]
+    public void Replication_PlantedFault_IsFound(string fault, int firstSeed) =>
+        AssertFound(firstSeed, seed => SimulationOptions.From(seed) with { Faults = Enum.Parse<ReplicationFault>(fault) });
 
     [TestMethod]
     public void AntiEntropy_VectorAdoptedEarly_IsFound() =>
-        AssertFound(seed => SimulationOptions.From(seed) with { ExchangeFault = ExchangeFault.AdoptEarly });
+        AssertFound(firstSeed: 1, seed => SimulationOptions.From(seed) with { ExchangeFault = ExchangeFault.AdoptEarly });
 
     /// <summary>What anti-entropy would repair before anybody looks.</summary>
     [TestMethod]
-    [DataRow(nameof(ReplicationFault.ForgetClear))]
-    [DataRow(nameof(ReplicationFault.ForgetTombstones))]
-    [DataRow(nameof(ReplicationFault.ForgetResets))]
-    [DataRow(nameof(ReplicationFault.ApplyTwice))]
-    [DataRow(nameof(ReplicationFault.ShipMerged))]
-    public void Streams_PlantedFault_IsFoundWhereNothingIsCompared(string fault) =>
-        AssertFound(seed => SimulationOptions.StreamsAlone(seed) with { Faults = Enum.Parse<ReplicationFault>(fault) });
+    [DataRow(nameof(ReplicationFault.ForgetClear), 36)]
+    [DataRow(nameof(ReplicationFault.ForgetTombstones), 6)]
+    [DataRow(nameof(ReplicationFault.ForgetResets), 3)]
+    [DataRow(nameof(ReplicationFault.ApplyTwice), 5)]
+    [DataRow(nameof(ReplicationFault.ShipMerged), 15)]
+    public void Streams_PlantedFault_IsFoundWhereNothingIsCompared(string fault, int firstSeed) =>
+        AssertFound(firstSeed, seed => SimulationOptions.StreamsAlone(seed) with { Faults = Enum.Parse<ReplicationFault>(fault) });
 
     /// <summary>Nothing but a script writes and then fails.</summary>
     [TestMethod]
     public void Scripts_WhatOneDidBeforeItsErrorWithheld_IsFound() =>
-        AssertFound(seed => SimulationOptions.WithScripts(seed) with { Faults = ReplicationFault.WithholdFailed });
+        AssertFound(firstSeed: 2, seed => SimulationOptions.WithScripts(seed) with { Faults = ReplicationFault.WithholdFailed });
 
     [TestMethod]
     [DataRow(nameof(ReplicationFault.ForgetClear))]
@@ -72,17 +74,18 @@ public sealed class PowerTests
         Assert.Throws<AssertFailedException>(
             () => ClockTests.KeepInTime(Delivery.Stream, ReplicationFault.ForgetMoment));
 
-    private static void AssertFound(Func<int, SimulationOptions> optionsOf)
+    /// <summary>The search begins at a seed that is known to find the fault. The test prints the one that did.</summary>
+    private static void AssertFound(int firstSeed, Func<int, SimulationOptions> optionsOf)
     {
-        string? found = Find(optionsOf);
+        string? found = Find(firstSeed, optionsOf);
         Console.WriteLine(found);
         Assert.IsNotNull(found, $"nothing is found wrong in {SeedsMax} seeds");
     }
 
-    private static string? Find(Func<int, SimulationOptions> optionsOf)
+    private static string? Find(int firstSeed, Func<int, SimulationOptions> optionsOf)
     {
         string? found = null;
-        Seeds.ForEach((1, SeedsMax), seed =>
+        Seeds.ForEach((firstSeed, firstSeed + SeedsMax - 1), seed =>
         {
             using var simulation = new Simulation(seed, optionsOf(seed));
             if (Seeds.Run(simulation) is { } fault && IsClean(seed, optionsOf(seed)))

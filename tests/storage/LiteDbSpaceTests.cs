@@ -14,6 +14,7 @@ public sealed class LiteDbSpaceTests : StorageContract<LiteDbProvider>
     private string Database => Folder.Combine("rows.db");
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     public async Task Compaction_BesideCommitsAndAScan_KeepsRowsAndWatermark()
     {
         Store.Commit(Puts(0, 4000, valueBytes: 4000));

@@ -38,6 +38,7 @@ public sealed class RocksDbCompactionTests : StorageContract<RocksDbProvider>
 
     /// <summary>Each row is a file, and reading one of them would fail. The range ends at a row, and gets a new one in the same batch.</summary>
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow(false)]
     [DataRow(true)]
     public async Task Commit_OfALargeDeletedRange_DropsItsFilesUnreadAndKeepsAllOtherRows(bool isSorted)
@@ -125,6 +126,7 @@ public sealed class RocksDbCompactionTests : StorageContract<RocksDbProvider>
 
     /// <summary>A load goes to the lowest level in which it overlaps nothing.</summary>
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow(0, RowCount - 1)]
     [DataRow(5, 20)]
     [DataRow(RowCount - 2, RowCount - 1)]

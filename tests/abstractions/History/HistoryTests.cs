@@ -21,6 +21,7 @@ public sealed class HistoryTests
     public TestContext TestContext { get; set; } = null!;
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     public void Replicas_RandomHistories_AgreeWithTheOracle() =>
         AssertClean(0, Histories, SimulationMix.Usual);
 
@@ -29,6 +30,7 @@ public sealed class HistoryTests
         AssertClean(1_000_000, Histories, SimulationMix.LongSplits);
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow(PlantedBug.ForgetSlotsUnstably)]
     [DataRow(PlantedBug.ForgetEvictedSlots)]
     [DataRow(PlantedBug.ShipMergedRecord)]

@@ -7,6 +7,7 @@ namespace Marekvs.Cluster.Tests.Backups;
 
 /// <summary>The runbooks, one after the other, on real nodes under load and with a real S3 server.</summary>
 [TestClass]
+[TestCategory(Tier.Extended)]
 public sealed class DayTwoTests
 {
     [TestMethod]

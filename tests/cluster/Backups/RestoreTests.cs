@@ -8,6 +8,7 @@ namespace Marekvs.Cluster.Tests.Backups;
 
 /// <summary><c>marekvs backup</c> and <c>marekvs restore</c> with real nodes and a directory.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class RestoreTests : IDisposable
 {
     private const string Library = "#!lua name=kept\nredis.register_function('answer', function() return 42 end)";
@@ -21,6 +22,7 @@ public sealed class RestoreTests : IDisposable
     public void Dispose() => _files.Dispose();
 
     [TestMethod]
+    [TestCategory(Tier.Extended)]
     [DataRow(0, DisplayName = "standalone")]
     [DataRow(3, DisplayName = "sharded")]
     [Timeout(300_000)]

@@ -1,3 +1,4 @@
+using Marekvs.Testing;
 using Marekvs.Testing.Processes;
 
 namespace Marekvs.Cluster.Tests.Faults;
@@ -5,6 +6,7 @@ namespace Marekvs.Cluster.Tests.Faults;
 /// <summary>Processes that end or stand still in the middle of their work, and come back with their disk or without.
 /// </summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class CrashTests
 {
     [TestMethod]
@@ -23,6 +25,7 @@ public sealed class CrashTests
     });
 
     [TestMethod]
+    [TestCategory(Tier.Extended)]
     [Timeout(180_000)]
     public Task Standstill_Converges() => FaultRun.OnLoopbackAsync(async cluster =>
     {
@@ -32,6 +35,7 @@ public sealed class CrashTests
     });
 
     [TestMethod]
+    [TestCategory(Tier.Extended)]
     [Timeout(180_000)]
     public Task CleanRestart_Converges() => FaultRun.OnLoopbackAsync(async cluster =>
     {

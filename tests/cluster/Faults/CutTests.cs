@@ -1,9 +1,11 @@
+using Marekvs.Testing;
 using Marekvs.Testing.Processes;
 
 namespace Marekvs.Cluster.Tests.Faults;
 
 /// <summary>Links that carry nothing: both sides go on, and agree when the links are back.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class CutTests
 {
     [TestMethod]
@@ -19,6 +21,7 @@ public sealed class CutTests
         isPartial ? ProcessCluster.PartialAndAvailable : null);
 
     [TestMethod]
+    [TestCategory(Tier.Extended)]
     [Timeout(180_000)]
     public Task Cut_OneWay_Converges() => FaultRun.InNetworkAsync(async network =>
     {
@@ -28,6 +31,7 @@ public sealed class CutTests
 
     /// <summary>The second node is a bridge between two that do not reach each other.</summary>
     [TestMethod]
+    [TestCategory(Tier.Extended)]
     [Timeout(180_000)]
     public Task Cut_BetweenTwoOfThree_Converges() => FaultRun.InNetworkAsync(async network =>
     {

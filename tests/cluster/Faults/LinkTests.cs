@@ -6,6 +6,7 @@ namespace Marekvs.Cluster.Tests.Faults;
 
 /// <summary>Links that carry less, more or later than they should, and clocks that are wrong.</summary>
 [TestClass]
+[TestCategory(Tier.Extended)]
 public sealed class LinkTests
 {
     private static readonly TimeSpan Long = TimeSpan.FromSeconds(6);

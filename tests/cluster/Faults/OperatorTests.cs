@@ -7,6 +7,7 @@ namespace Marekvs.Cluster.Tests.Faults;
 
 /// <summary>What operators do to a cluster that is in use.</summary>
 [TestClass]
+[TestCategory(Tier.Extended)]
 public sealed class OperatorTests
 {
     /// <summary>A client that goes on to the next node when its own ends is never refused.</summary>

@@ -3,6 +3,7 @@ using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
 using Marekvs.Cluster.Gossip.Wire;
+using Marekvs.Testing;
 
 namespace Marekvs.Cluster.Tests.Hostile;
 
@@ -11,6 +12,7 @@ namespace Marekvs.Cluster.Tests.Hostile;
 /// clients and its other peers.
 /// </summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class MessageFuzzTests
 {
     private const int Rounds = 20_000;

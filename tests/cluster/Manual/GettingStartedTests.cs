@@ -7,6 +7,7 @@ namespace Marekvs.Cluster.Tests.Manual;
 
 /// <summary>Runs the redis-cli sessions and the demo of docs/getting-started.md, and compares them with the page.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed partial class GettingStartedTests
 {
     private static readonly string Page =
@@ -33,6 +34,7 @@ public sealed partial class GettingStartedTests
     }
 
     [TestMethod]
+    [TestCategory(Tier.Extended)]
     [Timeout(300_000)]
     public async Task Demo_PrintsWhatIsShown()
     {

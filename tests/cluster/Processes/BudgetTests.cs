@@ -5,6 +5,7 @@ using static Marekvs.Cluster.Tests.Processes.BudgetCalls;
 namespace Marekvs.Cluster.Tests.Processes;
 
 [TestClass]
+[TestCategory(Tier.Extended)]
 public sealed class BudgetTests
 {
     private const string Ttl = "600000";

@@ -6,6 +6,7 @@ namespace Marekvs.Cluster.Tests.Processes;
 
 /// <summary>Real nodes that start empty or from a backup.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class ClusterIdTests
 {
     private const string Remedy = "start them with empty data directories";
@@ -50,6 +51,7 @@ public sealed class ClusterIdTests
     }
 
     [TestMethod]
+    [TestCategory(Tier.Extended)]
     [Timeout(180_000)]
     public async Task OldDisk_ThatReturnsAfterARestore_DoesNotRepeatItsFlush()
     {
@@ -67,6 +69,7 @@ public sealed class ClusterIdTests
     }
 
     [TestMethod]
+    [TestCategory(Tier.Extended)]
     [Timeout(180_000)]
     public async Task Partitions_WithoutABackup_AreReportedAndNeverReadAsEmpty()
     {

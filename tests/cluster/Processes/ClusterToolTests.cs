@@ -7,6 +7,7 @@ namespace Marekvs.Cluster.Tests.Processes;
 
 /// <summary><c>marekvs cluster</c> against real nodes.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class ClusterToolTests
 {
     private static readonly Dictionary<string, string> FastGossip = new()

@@ -6,6 +6,7 @@ namespace Marekvs.Cluster.Tests.Processes;
 
 /// <summary>Real processes: users and parameters reach every node, also one that was down or joins later.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 [DoNotParallelize]
 public sealed class ClusterWideUserTests
 {

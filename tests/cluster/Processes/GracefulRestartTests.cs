@@ -6,6 +6,7 @@ namespace Marekvs.Cluster.Tests.Processes;
 
 /// <summary>Distributed locks of a sharded cluster stay exclusive while its nodes restart one at a time.</summary>
 [TestClass]
+[TestCategory(Tier.Extended)]
 [DoNotParallelize]
 public sealed class GracefulRestartTests
 {

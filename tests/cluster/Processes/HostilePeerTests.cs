@@ -7,6 +7,7 @@ namespace Marekvs.Cluster.Tests.Processes;
 
 /// <summary>What strangers do to the ports of the cluster is the business of neither clients nor other nodes.</summary>
 [TestClass]
+[TestCategory(Tier.Extended)]
 public sealed partial class HostilePeerTests
 {
     private const int Connections = 1000;

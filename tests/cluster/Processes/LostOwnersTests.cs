@@ -9,6 +9,7 @@ namespace Marekvs.Cluster.Tests.Processes;
 
 /// <summary>Two real nodes with one copy of every partition: what one of them knows when the other is lost.</summary>
 [TestClass]
+[TestCategory(Tier.Extended)]
 public sealed class LostOwnersTests
 {
     private static readonly PlacementNode[] Nodes = [new(1, ""), new(2, "")];

@@ -6,11 +6,13 @@ namespace Marekvs.Cluster.Tests.Processes;
 
 /// <summary>A disk that is replaced under the same number, a node that is added, and one that hands over and is killed.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class MaintenanceTests
 {
     private const int Keys = 400;
 
     [TestMethod]
+    [TestCategory(Tier.Extended)]
     [Timeout(180_000)]
     public async Task Disk_Replaced_IsFilledAgainByTheOthers()
     {
@@ -33,6 +35,7 @@ public sealed class MaintenanceTests
     }
 
     [TestMethod]
+    [TestCategory(Tier.Extended)]
     [Timeout(180_000)]
     public async Task Newcomer_WhomNoJournalTellsAll_TakesABulkLoad_WhichOutlastsAKill()
     {

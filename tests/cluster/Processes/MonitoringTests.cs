@@ -6,6 +6,7 @@ namespace Marekvs.Cluster.Tests.Processes;
 
 /// <summary>An alert on a metric that is not there never fires, and nobody notices.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed partial class MonitoringTests
 {
     [TestMethod]

@@ -5,6 +5,7 @@ namespace Marekvs.Cluster.Tests.Processes;
 
 /// <summary>A module that brings a record kind comes to a running cluster, one node after the other.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class NewModuleTests
 {
     private const string Before = "keys,strings";

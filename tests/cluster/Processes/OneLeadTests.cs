@@ -8,6 +8,7 @@ namespace Marekvs.Cluster.Tests.Processes;
 /// <summary>Real processes: calls that look at keys of several owners meet in one place with those that look at one of
 /// them. Each test begins with nodes that have not agreed on a lead.</summary>
 [TestClass]
+[TestCategory(Tier.Extended)]
 [DoNotParallelize]
 public sealed class OneLeadTests
 {

@@ -9,6 +9,7 @@ namespace Marekvs.Cluster.Tests.Processes;
 
 /// <summary>Five real nodes with three copies of every partition.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 [DoNotParallelize]
 public sealed class OwnershipTests
 {

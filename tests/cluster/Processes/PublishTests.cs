@@ -5,6 +5,7 @@ namespace Marekvs.Cluster.Tests.Processes;
 
 /// <summary>Real processes: clients on different nodes talk to each other.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class PublishTests
 {
     private const int Messages = 1000;
@@ -39,6 +40,7 @@ public sealed class PublishTests
     }
 
     [TestMethod]
+    [TestCategory(Tier.Extended)]
     [Timeout(300_000)]
     public async Task Flood_BehindAWriteThatCannotBeApplied_IsDroppedBeyondItsShareOfMemory()
     {
@@ -71,6 +73,7 @@ public sealed class PublishTests
     /// <summary>Servers that work together ask one node how many of them listen, and wait for as many
     /// answers.</summary>
     [TestMethod]
+    [TestCategory(Tier.Extended)]
     [Timeout(180_000)]
     public async Task PubSub_AskedOnAnyNode_TellsOfTheListenersOfAll()
     {
@@ -109,6 +112,7 @@ public sealed class PublishTests
 
     /// <summary>A node that was killed has forgotten who listened; those of the others are told to it anew.</summary>
     [TestMethod]
+    [TestCategory(Tier.Extended)]
     [Timeout(180_000)]
     public async Task Publish_OnANodeThatCameBack_ReachesTheOthers()
     {

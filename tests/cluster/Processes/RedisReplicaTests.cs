@@ -8,6 +8,7 @@ namespace Marekvs.Cluster.Tests.Processes;
 
 /// <summary>A Redis gets all data of a sharded cluster from any node, or none.</summary>
 [TestClass]
+[TestCategory(Tier.Extended)]
 public sealed class RedisReplicaTests
 {
     private const int Keys = 50;

@@ -5,6 +5,7 @@ namespace Marekvs.Cluster.Tests.Processes;
 
 /// <summary>Real processes: what is written on one node is felt by clients of another.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class RemoteEffectTests
 {
     [TestMethod]

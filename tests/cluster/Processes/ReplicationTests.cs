@@ -6,6 +6,7 @@ namespace Marekvs.Cluster.Tests.Processes;
 
 /// <summary>Real processes are one database: what is written on one is read on all.</summary>
 [TestClass]
+[TestCategory(Tier.Quick)]
 public sealed class ReplicationTests
 {
     private const int Keys = 300;
@@ -43,6 +44,7 @@ public sealed class ReplicationTests
 
     /// <summary>Longer than a frame, and than what may wait for a peer.</summary>
     [TestMethod]
+    [TestCategory(Tier.Extended)]
     [Timeout(180_000)]
     public async Task Value_OfAnySize_IsReadOnAll()
     {
@@ -59,6 +61,7 @@ public sealed class ReplicationTests
     }
 
     [TestMethod]
+    [TestCategory(Tier.Extended)]
     [Timeout(180_000)]
     public async Task Kill9_ThenWritesElsewhere_TheNodeComesBackWithAll()
     {
@@ -76,6 +79,7 @@ public sealed class ReplicationTests
     }
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [Timeout(180_000)]
     public async Task Join_OfANewNode_ServesOnlyWithAllData()
     {
@@ -89,6 +93,7 @@ public sealed class ReplicationTests
     }
 
     [TestMethod]
+    [TestCategory(Tier.Extended)]
     [Timeout(180_000)]
     public async Task Stop_InOrder_LeavesNothingBehindThatTheOthersLack()
     {

@@ -6,6 +6,7 @@ namespace Marekvs.Cluster.Tests.Processes;
 
 /// <summary>Real processes: what becomes of routed commands when nodes die.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 [DoNotParallelize]
 public sealed class RoutingFailureTests
 {

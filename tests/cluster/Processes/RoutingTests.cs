@@ -7,6 +7,7 @@ namespace Marekvs.Cluster.Tests.Processes;
 
 /// <summary>Real processes: what takes something away or looks before it writes behaves as on one node.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 [DoNotParallelize]
 public sealed class RoutingTests
 {

@@ -7,6 +7,7 @@ namespace Marekvs.Cluster.Tests.Processes;
 
 /// <summary>Real processes: scripts behave on three nodes as on one Redis.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 [DoNotParallelize]
 public sealed class ScriptTests
 {

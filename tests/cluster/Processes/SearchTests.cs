@@ -5,6 +5,7 @@ namespace Marekvs.Cluster.Tests.Processes;
 
 /// <summary>Random queries against a brute-force scan, on three sharded nodes with two replicas.</summary>
 [TestClass]
+[TestCategory(Tier.Extended)]
 public sealed class SearchTests
 {
     [TestMethod]

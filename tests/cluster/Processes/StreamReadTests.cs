@@ -6,6 +6,7 @@ namespace Marekvs.Cluster.Tests.Processes;
 
 /// <summary>Real processes: who follows a stream by its ids reads what a single node would let him read.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class StreamReadTests
 {
     private const int Entries = 400;

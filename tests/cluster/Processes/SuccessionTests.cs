@@ -7,6 +7,7 @@ namespace Marekvs.Cluster.Tests.Processes;
 
 /// <summary>Real processes: one soft owner follows another while clients go on.</summary>
 [TestClass]
+[TestCategory(Tier.Extended)]
 [DoNotParallelize]
 public sealed class SuccessionTests
 {

@@ -1,3 +1,4 @@
+using Marekvs.Testing;
 using Marekvs.Testing.Processes;
 
 namespace Marekvs.Cluster.Tests.Processes;
@@ -5,6 +6,7 @@ namespace Marekvs.Cluster.Tests.Processes;
 /// <summary>Nodes advertised by a name that the others cannot resolve: under Kubernetes the name of a pod is published
 /// only once the pod is ready.</summary>
 [TestClass]
+[TestCategory(Tier.Extended)]
 public sealed class UnresolvedNameTests
 {
     // Longer than a label may be, so that no name server is asked.

@@ -4,6 +4,7 @@ using Marekvs.Testing.Processes;
 namespace Marekvs.Cluster.Tests.Processes;
 
 [TestClass]
+[TestCategory(Tier.Extended)]
 public sealed class VectorSetTests
 {
     private const int Count = 700;

@@ -4,6 +4,7 @@ using Marekvs.Abstractions.Records;
 using Marekvs.Cluster.Gossip.Reads;
 using Marekvs.Cluster.Gossip.Wire;
 using Marekvs.Cluster.Tests.Hostile;
+using Marekvs.Testing;
 
 namespace Marekvs.Cluster.Tests.Reads;
 
@@ -57,6 +58,7 @@ public sealed class HostilePeerTests
     }
 
     [TestMethod]
+    [TestCategory(Tier.Extended)]
     [DataRow(1)]
     [DataRow(2)]
     public async Task DamagedAnswers_AndChanges_HarmNothing(int seed)

@@ -1,10 +1,12 @@
 using Marekvs.Abstractions;
 using Marekvs.Cluster.Gossip.Reads;
+using Marekvs.Testing;
 
 namespace Marekvs.Cluster.Tests.Reads;
 
 /// <summary>What a hand-over leaves of keys in use goes later, and holds nobody up meanwhile.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class StrayCopyTests
 {
     private const int Keys = 1000;

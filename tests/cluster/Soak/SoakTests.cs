@@ -8,6 +8,7 @@ namespace Marekvs.Cluster.Tests.Soak;
 /// <summary>A few rounds of the long run. It counts rounds, so a slow machine takes longer and leaves no fault out.
 /// </summary>
 [TestClass]
+[TestCategory(Tier.Extended)]
 public sealed class SoakTests
 {
     [TestMethod]

@@ -5,6 +5,7 @@ using Marekvs.Testing.Processes;
 namespace Marekvs.EndToEnd.Clients;
 
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class BrowserTests
 {
     private static readonly string[] Data =

@@ -5,6 +5,7 @@ namespace Marekvs.EndToEnd.Clients;
 
 /// <summary>Clients of another world: those of Node.js.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class NodeJsTests
 {
     [TestMethod]
@@ -20,6 +21,7 @@ public sealed class NodeJsTests
 
     /// <summary>What keeps tools away from a server is mostly the number in their URL.</summary>
     [TestMethod]
+    [TestCategory(Tier.Extended)]
     [DataRow(1)]
     [DataRow(3)]
     public async Task Script_WithDatabasesInItsUrls_KeepsThemApart(int nodes)
@@ -31,6 +33,7 @@ public sealed class NodeJsTests
 
     /// <summary>It sends each command to the node that has the slot, and goes on when one of three dies.</summary>
     [TestMethod]
+    [TestCategory(Tier.Extended)]
     public async Task Script_OfAClusterClient_GoesOnWhenANodeDies()
     {
         using NodeScripts scripts = await NodeScripts.InstallAsync();

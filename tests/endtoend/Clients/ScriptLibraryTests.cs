@@ -10,6 +10,7 @@ namespace Marekvs.EndToEnd.Clients;
 /// <summary>Libraries of which everything is a script, or a row of steps that must not be mixed: job queues, locks and
 /// rate limiters, against one node and against a cluster over whose nodes their clients are spread.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class ScriptLibraryTests
 {
     private static readonly Lazy<Task<NodeScripts>> s_scripts = new(() => NodeScripts.InstallAsync("scripting"));

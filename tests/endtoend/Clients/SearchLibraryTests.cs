@@ -16,6 +16,7 @@ namespace Marekvs.EndToEnd.Clients;
 
 /// <summary>Libraries for JSON, search and vectors, against one node and against four that each hold half of the data.</summary>
 [TestClass]
+[TestCategory(Tier.Extended)]
 public sealed class SearchLibraryTests
 {
     private static readonly Lazy<Task<NodeScripts>> s_scripts = new(() => NodeScripts.InstallAsync("search"));

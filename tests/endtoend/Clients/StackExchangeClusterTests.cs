@@ -8,6 +8,7 @@ namespace Marekvs.EndToEnd.Clients;
 
 /// <summary>StackExchange.Redis as a client of a cluster: it sends each command to the node that has the slot.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class StackExchangeClusterTests
 {
     private const int Keys = 300;

@@ -1,3 +1,4 @@
+using Marekvs.Testing;
 using Marekvs.Testing.Processes;
 using StackExchange.Redis;
 
@@ -6,6 +7,7 @@ namespace Marekvs.EndToEnd.Clients;
 /// <summary>StackExchange.Redis with nodes that show themselves as single servers: it sends what it would keep back
 /// from a cluster, and goes on with another node when one dies.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class StackExchangeSingleTests
 {
     [TestMethod]

@@ -7,6 +7,7 @@ namespace Marekvs.EndToEnd.Clients;
 
 /// <summary>The client most .NET programs use, against a real node: both protocols, each store.</summary>
 [TestClass]
+[TestCategory(Tier.Quick)]
 public sealed class StackExchangeTests
 {
     private static readonly Dictionary<string, (TemporaryDirectory Data, NodeProcess Node)> Nodes = [];
@@ -188,6 +189,7 @@ public sealed class StackExchangeTests
     }
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow("rocksdb")]
     [DataRow("litedb")]
     public async Task LargeValue_HundredMegabytes_IsKeptWhole(string storage)

@@ -9,6 +9,7 @@ namespace Marekvs.EndToEnd.Clients;
 
 /// <summary>Real tools on the standalone port of a sharded cluster, with TLS and a password.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class StandalonePortTests
 {
     private const int Keys = 100;

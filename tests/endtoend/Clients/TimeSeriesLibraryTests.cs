@@ -9,6 +9,7 @@ using StackExchange.Redis;
 namespace Marekvs.EndToEnd.Clients;
 
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class TimeSeriesLibraryTests
 {
     [TestMethod]

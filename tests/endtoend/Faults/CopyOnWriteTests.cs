@@ -1,10 +1,12 @@
 using Marekvs.EndToEnd.Processes;
+using Marekvs.Testing;
 using Marekvs.Testing.Processes;
 
 namespace Marekvs.EndToEnd.Faults;
 
 /// <summary>A file system that writes every change to a new place, where reserved space is of no use.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class CopyOnWriteTests
 {
     private const int DiskMegabytes = 512;

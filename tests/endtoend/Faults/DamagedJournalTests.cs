@@ -10,6 +10,7 @@ namespace Marekvs.EndToEnd.Faults;
 /// means that the disk lost what it had confirmed, and stops the start.
 /// </summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class DamagedJournalTests
 {
     private const int Keys = 200;

@@ -7,6 +7,7 @@ namespace Marekvs.EndToEnd.Faults;
 
 /// <summary>A data directory that cannot be used, or that somebody else uses.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class DataDirectoryTests
 {
     private const int Keys = 500;

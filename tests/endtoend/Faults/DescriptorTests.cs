@@ -8,6 +8,7 @@ namespace Marekvs.EndToEnd.Faults;
 
 /// <summary>A node that may open few files and sockets, or no more.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class DescriptorTests
 {
     private const int Limit = 700;

@@ -6,6 +6,7 @@ namespace Marekvs.EndToEnd.Faults;
 
 /// <summary>A removal that runs in slices may use the disk's reserve for its redo file and its journal entries.</summary>
 [TestClass]
+[TestCategory(Tier.Extended)]
 public sealed class FullDiskSliceTests : IDisposable
 {
     private const int Elements = 60_000;

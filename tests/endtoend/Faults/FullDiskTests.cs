@@ -8,6 +8,7 @@ namespace Marekvs.EndToEnd.Faults;
 
 /// <summary>A full disk refuses writes and nothing else, and it is over when there is space again.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class FullDiskTests
 {
     private const int DiskMegabytes = 200;
@@ -121,6 +122,7 @@ public sealed class FullDiskTests
 
     /// <summary>The store alone fills the disk, with a few large files or many small ones.</summary>
     [TestMethod]
+    [TestCategory(Tier.Extended)]
     [DataRow(KeysAtMost)]
     [DataRow(40)]
     public async Task FullOfItsOwnData_KeysDeleted_TakesWritesAgain(int keysInFile)
@@ -148,6 +150,7 @@ public sealed class FullDiskTests
 
     /// <summary>The other program keeps all that it got, and takes more after the node has stored its last writes.</summary>
     [TestMethod]
+    [TestCategory(Tier.Extended)]
     [DataRow("tmpfs", "DEL")]
     [DataRow("tmpfs", "FLUSHALL")]
     [DataRow("tmpfs", "expiry")]
@@ -232,6 +235,7 @@ public sealed class FullDiskTests
 
     /// <summary>The live keys take more than is free. The connection lasts, so the node has not restarted.</summary>
     [TestMethod]
+    [TestCategory(Tier.Extended)]
     [DataRow(100)]
     [DataRow(2)]
     public async Task FullOfItsOwnData_KeysExpire_TakesWritesAgain(int oneKeptIn)
@@ -256,6 +260,7 @@ public sealed class FullDiskTests
 
     /// <summary>One collection fills the disk, and is larger than the memory for keys.</summary>
     [TestMethod]
+    [TestCategory(Tier.Extended)]
     [DataRow("RPUSH big {1}", "LTRIM big 0 9", "LLEN big")]
     [DataRow("RPUSH big {1}", "RPOP big {2}", "LLEN big")]
     [DataRow("HSET big {0} {1}", "HDEL big {3}", "HLEN big")]
@@ -306,6 +311,7 @@ public sealed class FullDiskTests
 
     /// <summary>Each deleted page is also written to the log, which then exceeds the free space.</summary>
     [TestMethod]
+    [TestCategory(Tier.Extended)]
     public async Task LiteDb_WithALongLogOfDeletes_MovesItIntoItsFile()
     {
         const int Keys = 650;

@@ -6,6 +6,7 @@ namespace Marekvs.EndToEnd.Faults;
 
 /// <summary>A replica with a full disk refuses its peer's writes, but not its deletes.</summary>
 [TestClass]
+[TestCategory(Tier.Extended)]
 public sealed class FullReplicaTests : IDisposable
 {
     private const int ValueBytes = 100_000;

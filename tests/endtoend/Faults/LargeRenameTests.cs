@@ -5,10 +5,10 @@ namespace Marekvs.EndToEnd.Faults;
 
 /// <summary>RENAME and COPY of large collections in real processes.</summary>
 [TestClass]
+[TestCategory(Tier.Extended)]
 public sealed class LargeRenameTests
 {
     [TestMethod]
-    [TestCategory(RedisServer.Category)]
     public async Task Follower_WithASmallHeap_KeepsItsLink()
     {
         int elements = TestSize.Of(150, whenLong: 1500);

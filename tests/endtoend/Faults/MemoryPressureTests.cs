@@ -6,6 +6,7 @@ namespace Marekvs.EndToEnd.Faults;
 
 /// <summary>Clients that would fill a small heap piece by piece. They are refused or evicted before an allocation fails.</summary>
 [TestClass]
+[TestCategory(Tier.Extended)]
 public sealed class MemoryPressureTests
 {
     private const string HeapBytes = "0x4000000";

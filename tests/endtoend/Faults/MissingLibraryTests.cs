@@ -5,6 +5,7 @@ namespace Marekvs.EndToEnd.Faults;
 
 /// <summary>A system on which the library of the default store does not load.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class MissingLibraryTests
 {
     [TestMethod]

@@ -8,6 +8,7 @@ namespace Marekvs.EndToEnd.Faults;
 /// <summary>A file system that met an error and made itself read-only still takes writes into mapped files, and loses
 /// them.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class ReadOnlyDiskTests
 {
     private const int DiskMegabytes = 256;

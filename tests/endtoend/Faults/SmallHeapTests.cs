@@ -9,6 +9,7 @@ namespace Marekvs.EndToEnd.Faults;
 /// that asked. Nobody else notices, and the process stays the same.
 /// </summary>
 [TestClass]
+[TestCategory(Tier.Extended)]
 public sealed class SmallHeapTests
 {
     private const string HeapBytes = "0x8000000";

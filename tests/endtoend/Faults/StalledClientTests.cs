@@ -9,6 +9,7 @@ namespace Marekvs.EndToEnd.Faults;
 /// <summary>A real process with thousands of clients that read nothing stays within its limit, and serves a client that does read.
 /// </summary>
 [TestClass]
+[TestCategory(Tier.Extended)]
 [OSCondition(OperatingSystems.Linux)]
 public sealed class StalledClientTests
 {

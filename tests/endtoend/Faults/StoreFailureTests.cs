@@ -7,6 +7,7 @@ namespace Marekvs.EndToEnd.Faults;
 
 /// <summary>A store that met an error takes nothing more until it is opened again, though the disk is sound.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class StoreFailureTests
 {
     private const int Keys = 1000;

@@ -12,6 +12,7 @@ namespace Marekvs.EndToEnd.Jobs;
 
 /// <summary>Two SignalR servers that share their clients through a node.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class BackplaneTests
 {
     [TestMethod]

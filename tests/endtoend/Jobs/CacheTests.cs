@@ -8,6 +8,7 @@ namespace Marekvs.EndToEnd.Jobs;
 
 /// <summary>ASP.NET Core's distributed cache on a node.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class CacheTests
 {
     [TestMethod]

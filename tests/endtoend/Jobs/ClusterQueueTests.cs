@@ -11,6 +11,7 @@ namespace Marekvs.EndToEnd.Jobs;
 /// least once, and in the end nothing is left over anywhere.
 /// </summary>
 [TestClass]
+[TestCategory(Tier.Extended)]
 public sealed class ClusterQueueTests : IDisposable
 {
     private const int Nodes = 3;

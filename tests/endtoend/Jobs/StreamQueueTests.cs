@@ -8,6 +8,7 @@ namespace Marekvs.EndToEnd.Jobs;
 
 /// <summary>A queue of jobs on a stream: workers of one group, of which one dies with jobs in hand.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class StreamQueueTests
 {
     private const int Jobs = 300;

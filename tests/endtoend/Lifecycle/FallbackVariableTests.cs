@@ -4,6 +4,7 @@ using Marekvs.Testing.Processes;
 namespace Marekvs.EndToEnd.Lifecycle;
 
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class FallbackVariableTests
 {
     [TestMethod]

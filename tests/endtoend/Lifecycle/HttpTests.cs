@@ -7,6 +7,7 @@ namespace Marekvs.EndToEnd.Lifecycle;
 
 /// <summary>What an orchestrator asks over HTTP.</summary>
 [TestClass]
+[TestCategory(Tier.Quick)]
 public sealed class HttpTests
 {
     [TestMethod]

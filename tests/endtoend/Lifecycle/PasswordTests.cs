@@ -6,6 +6,7 @@ namespace Marekvs.EndToEnd.Lifecycle;
 
 /// <summary>A node with a password.</summary>
 [TestClass]
+[TestCategory(Tier.Quick)]
 public sealed class PasswordTests
 {
     [TestMethod]

@@ -6,6 +6,7 @@ namespace Marekvs.EndToEnd.Lifecycle;
 
 /// <summary>The command line and the settings as an operator meets them.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class SettingsTests
 {
     private const int ExitCodeOfMistakes = 2;

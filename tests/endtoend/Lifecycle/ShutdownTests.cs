@@ -7,6 +7,7 @@ namespace Marekvs.EndToEnd.Lifecycle;
 
 /// <summary>SIGTERM ends a node in order: nothing acknowledged is lost, exit code 0.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class ShutdownTests
 {
     private const int Keys = 5_000;

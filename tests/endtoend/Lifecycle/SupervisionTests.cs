@@ -10,6 +10,7 @@ namespace Marekvs.EndToEnd.Lifecycle;
 
 /// <summary>A node that is started as redis-server is, by a script or by systemd.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class SupervisionTests
 {
     [TestMethod]

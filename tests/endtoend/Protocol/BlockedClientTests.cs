@@ -6,6 +6,7 @@ namespace Marekvs.EndToEnd.Protocol;
 
 /// <summary>Clients that wait for elements, over real connections: served in turn, and gone without a trace.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class BlockedClientTests
 {
     private static TemporaryDirectory? _data;

@@ -6,6 +6,7 @@ namespace Marekvs.EndToEnd.Protocol;
 
 /// <summary>Clients whose machine or line is gone say nothing any more, not even that they leave.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class DeadPeerTests
 {
     [TestMethod]

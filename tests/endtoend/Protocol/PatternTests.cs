@@ -6,6 +6,7 @@ namespace Marekvs.EndToEnd.Protocol;
 
 /// <summary>Patterns of any length and shape are answered at once, wherever a client may send one.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class PatternTests
 {
     private const int Stars = 50_000;

@@ -8,6 +8,7 @@ namespace Marekvs.EndToEnd.Protocol;
 /// <summary>Long pipelines. Many client libraries write one whole before they read the first reply, and send all of
 /// it again when that takes too long.</summary>
 [TestClass]
+[TestCategory(Tier.Quick)]
 public sealed class PipelineTests
 {
     private const int Commands = 1_000_000;

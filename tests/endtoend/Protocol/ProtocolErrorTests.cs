@@ -6,6 +6,7 @@ namespace Marekvs.EndToEnd.Protocol;
 
 /// <summary>Bytes that are no commands: Redis's own error, byte for byte, and the connection is closed.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class ProtocolErrorTests
 {
     private static TemporaryDirectory? _data;

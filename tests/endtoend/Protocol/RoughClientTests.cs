@@ -7,6 +7,7 @@ namespace Marekvs.EndToEnd.Protocol;
 
 /// <summary>Clients that are slow, greedy or mad disturb nobody, and leave nothing behind.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class RoughClientTests
 {
     private const long Megabyte = 1024 * 1024;

@@ -41,6 +41,7 @@ public sealed class StoredDataTests
 
     /// <summary>LiteDB is the slowest store, so the kill is most likely to fall into its migration.</summary>
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     public async Task Directory_WhoseMigrationWasKilled_AnswersAsItDid()
     {
         using TemporaryDirectory data = Extract("format2/litedb");
@@ -76,6 +77,7 @@ public sealed class StoredDataTests
     }
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     public async Task Cluster_StoppedWhileItsNodesDiffered_Converges()
     {
         using ProcessCluster cluster = await ProcessCluster.StartAsync(

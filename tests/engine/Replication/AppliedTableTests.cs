@@ -1,6 +1,7 @@
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Storage.Engine.Causality;
+using Marekvs.Testing;
 
 namespace Marekvs.Storage.Engine.Tests.Replication;
 
@@ -31,6 +32,7 @@ public sealed class AppliedTableTests
     }
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     public void Claims_AnyHistory_CoverOnlyWhatIsThere()
     {
         for (int seed = 1; seed <= 400; seed++)

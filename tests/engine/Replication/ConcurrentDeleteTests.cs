@@ -111,6 +111,7 @@ public sealed class ConcurrentDeleteTests : IAsyncDisposable
 
     /// <summary>Members that repair has brought ahead of the vector have no tombstone until the delete is joined.</summary>
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow(true, false, true)]
     [DataRow(true, true, false)]
     [DataRow(false, true, true)]
@@ -180,6 +181,7 @@ public sealed class ConcurrentDeleteTests : IAsyncDisposable
     }
 
     [TestMethod]
+    [TestCategory(Tier.Extended)]
     [DataRow("DEL", 1, "", true)]
     [DataRow("DEL", 80, "", false)]
     [DataRow("SET", 1, " v", false)]
@@ -204,6 +206,7 @@ public sealed class ConcurrentDeleteTests : IAsyncDisposable
     }
 
     [TestMethod]
+    [TestCategory(Tier.Extended)]
     [DataRow("state")]
     [DataRow("state other")]
     [DataRow("other delete state")]

@@ -10,6 +10,7 @@ public sealed class EarlyRemovalTests
     private const int Keys = 10_000;
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow("DEL last", false)]
     [DataRow("DEL last", true)]
     [DataRow("SET last 2", false)]

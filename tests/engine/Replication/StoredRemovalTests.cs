@@ -26,6 +26,7 @@ public sealed class StoredRemovalTests : IAsyncDisposable
     public ValueTask DisposeAsync() => _sites.DisposeAsync();
 
     [TestMethod]
+    [TestCategory(Tier.Extended)]
     [DataRow(1, false)]
     [DataRow(1, true)]
     [DataRow(60, false)]
@@ -83,6 +84,7 @@ public sealed class StoredRemovalTests : IAsyncDisposable
     }
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     public async Task AcknowledgedEntry_CanBeDeliveredAgain()
     {
         await AcknowledgeAsync(streams: 1);
@@ -97,6 +99,7 @@ public sealed class StoredRemovalTests : IAsyncDisposable
     }
 
     [TestMethod]
+    [TestCategory(Tier.Extended)]
     [DataRow(1, "XTRIM {z}0 MAXLEN 0")]
     [DataRow(1, "DEL {z}0")]
     [DataRow(1, "PEXPIRE {z}0 1")]

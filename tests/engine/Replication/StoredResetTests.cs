@@ -26,6 +26,7 @@ public sealed class StoredResetTests : IAsyncDisposable
     public ValueTask DisposeAsync() => _sites.DisposeAsync();
 
     [TestMethod]
+    [TestCategory(Tier.Extended)]
     [DataRow("DEL z")]
     [DataRow("RENAME z other")]
     [DataRow("ZUNIONSTORE z 1 z WEIGHTS 0")]
@@ -69,6 +70,7 @@ public sealed class StoredResetTests : IAsyncDisposable
     }
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     public async Task Delete_OfManySmallKeys_UnloadsThem()
     {
         await FillAsync(number => $"INCRBY {number} 10");
@@ -86,6 +88,7 @@ public sealed class StoredResetTests : IAsyncDisposable
 
     /// <summary>Without the resets, the receiver finds the counters deleted by the sender's vector.</summary>
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow(true)]
     [DataRow(false)]
     public async Task Repair_AfterAMissedDelete_StaysWithinTheBudget(bool sendsResets)

@@ -10,6 +10,7 @@ public sealed class WideEntryTests
     private const int Budget = 1024 * 1024;
 
     [TestMethod]
+    [TestCategory(Tier.Extended)]
     [DataRow("BAG.PUT k% e# @", 20, 2000, "BAG.PUT k% new 1", "BAG.GET k% new", "$1\r\n1\r\n")]
     [DataRow("BAG.PUT k% e# @", 20, 2000, "EXPIRE k% 100", "TTL k%", ":100\r\n")]
     [DataRow("BAG.PUT k% e# @", 20, 2000, "DEL k%", "EXISTS k%", ":0\r\n")]

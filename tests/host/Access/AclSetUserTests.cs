@@ -6,7 +6,7 @@ namespace Marekvs.Host.Tests.Access;
 
 /// <summary>The words of ACL SETUSER: same replies and same rules afterwards as redis-server has.</summary>
 [TestClass]
-[TestCategory(RedisServer.Category)]
+[TestCategory(Tier.Integration)]
 public sealed partial class AclSetUserTests
 {
     private static TestNode? s_node;

@@ -10,7 +10,7 @@ namespace Marekvs.Host.Tests.Access;
 public sealed class CommandRowTests
 {
     [TestMethod]
-    [TestCategory(RedisServer.Category)]
+    [TestCategory(Tier.Integration)]
     public async Task CommandInfo_EveryRowRedisHasToo_HasItsCategoriesAndKeyUses()
     {
         await using TestNode node = await AclNode.StartAsync();
@@ -32,7 +32,7 @@ public sealed class CommandRowTests
     }
 
     [TestMethod]
-    [TestCategory(RedisServer.Category)]
+    [TestCategory(Tier.Integration)]
     [DataRow("SET k v")]
     [DataRow("SET k v GET")]
     [DataRow("SET k v EX 10 NX")]

@@ -1,10 +1,11 @@
 using Marekvs.Modules.Backup.Stores;
+using Marekvs.Testing;
 using Marekvs.Testing.Processes;
 
 namespace Marekvs.Host.Tests.Backups;
 
 [TestClass]
-[TestCategory("integration")]
+[TestCategory(Tier.Integration)]
 public sealed class S3StoreTests
 {
     [TestMethod]

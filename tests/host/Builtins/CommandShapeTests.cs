@@ -8,7 +8,7 @@ namespace Marekvs.Host.Tests.Builtins;
 public sealed class CommandShapeTests
 {
     [TestMethod]
-    [TestCategory(RedisServer.Category)]
+    [TestCategory(Tier.Integration)]
     public async Task CommandInfo_SameCommand_HasTheShapeOfRedis()
     {
         await using TestNode node = await TestNode.StartAsync(["keys", "strings"]);

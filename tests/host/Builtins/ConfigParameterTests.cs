@@ -44,7 +44,7 @@ public sealed class ConfigParameterTests
         Assert.StartsWith("-ERR CONFIG SET failed (possibly related to argument '", _client.Run($"CONFIG SET {change}"));
 
     [TestMethod]
-    [TestCategory(RedisServer.Category)]
+    [TestCategory(Tier.Integration)]
     public async Task EveryParameterOfRedis_IsKnown_AndWrongValuesAreRefusedAlike()
     {
         using var redis = new RedisServer();
@@ -56,7 +56,7 @@ public sealed class ConfigParameterTests
     }
 
     [TestMethod]
-    [TestCategory(RedisServer.Category)]
+    [TestCategory(Tier.Integration)]
     public async Task EveryParameterThatRedis8Added_IsKnown_AndWrongValuesAreRefusedAlike()
     {
         using RedisServer redis = Redis8.Start();

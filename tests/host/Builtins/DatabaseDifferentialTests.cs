@@ -21,7 +21,7 @@ public sealed class DatabaseDifferentialTests
     private static readonly string[] Numbers = ["0", "1", "2", "9"];
 
     [TestMethod]
-    [TestCategory(RedisServer.Category)]
+    [TestCategory(Tier.Integration)]
     [DataRow("RPUSH k a; SAVE; DEL k; WATCH k; FLUSHDB")]
     [DataRow("RPUSH k a; SAVE; DEL k; WATCH k; EVAL return(redis.call('FLUSHALL')) 0")]
     [DataRow("RPUSH k a; WATCH k; FLUSHDB")]
@@ -41,7 +41,7 @@ public sealed class DatabaseDifferentialTests
     }
 
     [TestMethod]
-    [TestCategory(RedisServer.Category)]
+    [TestCategory(Tier.Integration)]
     [DataRow(1)]
     [DataRow(2)]
     [DataRow(3)]
@@ -85,7 +85,7 @@ public sealed class DatabaseDifferentialTests
     }
 
     [TestMethod]
-    [TestCategory(RedisServer.Category)]
+    [TestCategory(Tier.Integration)]
     public async Task SwapDatabases_ClientsThatWait_GetWhatIsTheirsNow()
     {
         await using TestNode node = await AclNode.StartAsync();

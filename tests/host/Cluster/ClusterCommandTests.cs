@@ -13,7 +13,7 @@ namespace Marekvs.Host.Tests.Cluster;
 public sealed class ClusterCommandTests
 {
     [TestMethod]
-    [TestCategory(RedisServer.Category)]
+    [TestCategory(Tier.Integration)]
     [DataRow("CLUSTER INFO")]
     [DataRow("CLUSTER HELP")]
     [DataRow("CLUSTER KEYSLOT k")]

@@ -27,7 +27,7 @@ public sealed class ClusterScanTests
     }
 
     [TestMethod]
-    [TestCategory("long")]
+    [TestCategory(Tier.Integration)]
     public async Task NodesWithPartsOfTheKeys_AreWalkedInTurn_AndNoneIsLostWhenOwnersChange()
     {
         (string, string)[] partial = [("MAREKVS_PARTIAL", "true"), ("MAREKVS_REPLICAS", "1"), ("MAREKVS_DROP_SECONDS", "1")];

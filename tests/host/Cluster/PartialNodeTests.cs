@@ -6,7 +6,7 @@ namespace Marekvs.Host.Tests.Cluster;
 
 /// <summary>What the simulation cannot show of nodes that keep a part, since it has no host.</summary>
 [TestClass]
-[TestCategory("long")]
+[TestCategory(Tier.Integration)]
 public sealed class PartialNodeTests
 {
     private const int Rounds = 30;

@@ -16,7 +16,7 @@ public sealed partial class HotKeysTests
     private const int CallBytes = 32;
 
     [TestMethod]
-    [TestCategory(RedisServer.Category)]
+    [TestCategory(Tier.Integration)]
     public async Task Session_AndItsMistakes_AreAnsweredAsByRedis()
     {
         using RedisServer redis = Redis8.Start();

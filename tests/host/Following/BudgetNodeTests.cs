@@ -26,7 +26,7 @@ public sealed class BudgetNodeTests
     }
 
     [TestMethod]
-    [TestCategory(RedisServer.Category)]
+    [TestCategory(Tier.Integration)]
     public async Task RedisReplica_GetsTheOtherKeys_AndTheSnapshotNamesTheBudget()
     {
         using var redis = new RealMaster(isNewest: true);

@@ -9,7 +9,7 @@ using Marekvs.Testing.Processes;
 namespace Marekvs.Host.Tests.Following;
 
 [TestClass]
-[TestCategory(RedisServer.Category)]
+[TestCategory(Tier.Integration)]
 public sealed class RealMasterTests
 {
     [TestMethod]

@@ -8,7 +8,7 @@ namespace Marekvs.Host.Tests.Following;
 
 /// <summary>Migration from a Redis that a real Sentinel monitors.</summary>
 [TestClass]
-[TestCategory(RedisServer.Category)]
+[TestCategory(Tier.Integration)]
 public sealed class RedisSentinelTests
 {
     [TestMethod]

@@ -9,7 +9,7 @@ namespace Marekvs.Host.Tests.Following;
 
 /// <summary>An aborted slot migration leaves keys on a Redis Cluster master that does not own their slot.</summary>
 [TestClass]
-[TestCategory(RedisServer.Category)]
+[TestCategory(Tier.Integration)]
 public sealed class StrayKeyTests
 {
     [TestMethod]

@@ -14,7 +14,7 @@ public sealed class VectorSetExchangeTests
     private readonly Random _random = new(1);
 
     [TestMethod]
-    [TestCategory(RedisServer.Category)]
+    [TestCategory(Tier.Integration)]
     [DataRow(true)]
     [DataRow(false)]
     public async Task Replica_GetsTheSnapshot_AndLaterChanges(bool isRedisMaster)

@@ -39,7 +39,7 @@ public sealed class ImportTests : IDisposable
     public void Dispose() => _directory.Dispose();
 
     [TestMethod]
-    [TestCategory(RedisServer.Category)]
+    [TestCategory(Tier.Integration)]
     [DataRow(false, "file")]
     [DataRow(false, "url")]
     [DataRow(true, "input")]
@@ -60,7 +60,7 @@ public sealed class ImportTests : IDisposable
     }
 
     [TestMethod]
-    [TestCategory(RedisServer.Category)]
+    [TestCategory(Tier.Integration)]
     public async Task Import_AVectorSet_KeepsItsElements()
     {
         using var redis = new RealMaster(isNewest: true);
@@ -111,7 +111,7 @@ public sealed class ImportTests : IDisposable
     }
 
     [TestMethod]
-    [TestCategory(RedisServer.Category)]
+    [TestCategory(Tier.Integration)]
     public async Task Import_HashesOfRedis74ReleaseCandidates_EqualsWhatRedisLoads()
     {
         byte[] deadline = [0x81, .. Convert.FromHexString($"{Later:X16}")];

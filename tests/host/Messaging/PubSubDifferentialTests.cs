@@ -22,7 +22,7 @@ public sealed class PubSubDifferentialTests
     private static readonly string[] Pong = ["+PONG\r\n", Wire.Bulks("pong", "")];
 
     [TestMethod]
-    [TestCategory(RedisServer.Category)]
+    [TestCategory(Tier.Integration)]
     [DataRow(1)]
     [DataRow(2)]
     public async Task RandomConversation_EveryClient_IsSentWhatRedisSends(int seed)

@@ -17,7 +17,7 @@ public sealed class MigrateTests
     private static readonly string[] Modules = ["keys", "strings", "lists", "hashes", "sets", "zsets", "streams"];
 
     [TestMethod]
-    [TestCategory(RedisServer.Category)]
+    [TestCategory(Tier.Integration)]
     public async Task Migrate_ToRedisAndBack_MovesEveryTypeAndAnswersAlike()
     {
         using var ports = new ReservedPorts();

@@ -8,7 +8,7 @@ namespace Marekvs.Host.Tests.Replicas;
 
 /// <summary>Files of a node, loaded by a real Redis.</summary>
 [TestClass]
-[TestCategory(RedisServer.Category)]
+[TestCategory(Tier.Integration)]
 public sealed class RdbFileTests
 {
     [TestMethod]

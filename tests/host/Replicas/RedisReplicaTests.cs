@@ -6,7 +6,7 @@ namespace Marekvs.Host.Tests.Replicas;
 
 /// <summary>Real servers as replicas of a node.</summary>
 [TestClass]
-[TestCategory(RedisServer.Category)]
+[TestCategory(Tier.Integration)]
 public sealed class RedisReplicaTests
 {
     private const int Rounds = 6;

@@ -13,6 +13,7 @@ public sealed class SearchModelTests
     private static readonly (string, string) Modules = ("MAREKVS_MODULES", string.Join(',', SearchClient.Modules));
 
     [TestMethod]
+    [TestCategory(Tier.Extended)]
     [DataRow("rocksdb", false, 1)]
     [DataRow("litedb", true, 2)]
     public async Task OneNode_WithLittleMemory_ThroughRestarts(string storage, bool isJson, int seed)

@@ -16,7 +16,7 @@ public sealed class RedisConfTests : IDisposable
     public void Dispose() => _directory.Dispose();
 
     [TestMethod]
-    [TestCategory(RedisServer.Category)]
+    [TestCategory(Tier.Integration)]
     public async Task File_MeansWhatItMeansToRedis_AlsoAfterARewrite()
     {
         Save("conf.d/20.conf", "timeout 720\nslowlog-max-len 20");

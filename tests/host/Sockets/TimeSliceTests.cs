@@ -5,6 +5,7 @@ using Marekvs.Testing;
 namespace Marekvs.Host.Tests.Sockets;
 
 [TestClass]
+[TestCategory(Tier.Quick)]
 [OSCondition(OperatingSystems.Linux)]
 public sealed class TimeSliceTests
 {

@@ -2,10 +2,12 @@ using System.CommandLine;
 using System.Diagnostics;
 using Marekvs.Host.Settings;
 using Marekvs.Host.Startup;
+using Marekvs.Testing;
 
 namespace Marekvs.Host.Tests.Startup;
 
 [TestClass]
+[TestCategory(Tier.Quick)]
 public sealed class HelpTests
 {
     [TestMethod]

@@ -6,7 +6,7 @@ using Replies = Marekvs.Testing.Resp;
 namespace Marekvs.Host.Tests.Startup;
 
 [TestClass]
-[TestCategory(RedisServer.Category)]
+[TestCategory(Tier.Integration)]
 public sealed class InheritedDumpTests : IDisposable
 {
     private readonly TemporaryDirectory _directory = new();

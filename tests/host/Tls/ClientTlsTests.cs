@@ -161,7 +161,7 @@ public sealed class ClientTlsTests : IDisposable
     }
 
     [TestMethod]
-    [TestCategory(RedisServer.Category)]
+    [TestCategory(Tier.Integration)]
     public async Task Migrate_ToRedis_GoesOnlyToWhomTheNodeTrusts()
     {
         using var ports = new ReservedPorts();

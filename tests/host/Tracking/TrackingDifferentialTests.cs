@@ -22,7 +22,7 @@ public sealed class TrackingDifferentialTests
     private static readonly string[] Keys = ["a", "b", "ab", "{t}c", ""];
 
     [TestMethod]
-    [TestCategory(RedisServer.Category)]
+    [TestCategory(Tier.Integration)]
     [DataRow(1)]
     [DataRow(2)]
     public async Task RandomConversation_EveryClient_IsSentWhatRedisSends(int seed)

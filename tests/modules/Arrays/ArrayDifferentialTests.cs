@@ -4,7 +4,7 @@ namespace Marekvs.Modules.Tests.Arrays;
 
 /// <summary>The same random commands here and on Redis 8.8: replies and notifications are the same.</summary>
 [TestClass]
-[TestCategory(RedisServer.Category)]
+[TestCategory(Tier.Integration)]
 public sealed class ArrayDifferentialTests : CommandTests
 {
     private const int Steps = 4_000;

@@ -14,7 +14,7 @@ public sealed class HyperLogLogExchangeTests
     private static readonly string[] Keys = ["p", "q", "r"];
 
     [TestMethod]
-    [TestCategory(RedisServer.Category)]
+    [TestCategory(Tier.Integration)]
     [DataRow(1, 1)]
     [DataRow(2, 20)]
     [DataRow(3, 300)]

@@ -10,6 +10,7 @@ namespace Marekvs.Modules.Tests.Json;
 public sealed class JsonModelTests
 {
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow(1, false)]
     [DataRow(2, true)]
     [DataRow(3, true, false)]

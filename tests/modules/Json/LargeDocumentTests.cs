@@ -18,6 +18,7 @@ public sealed class LargeDocumentTests
     });
 
     [TestMethod]
+    [TestCategory(Tier.Extended)]
     [DataRow("GET k $.map.*.n map.*.s", "TYPE k $..*", "OBJKEYS k map", "STRLEN k map.*.s", "MGET k k $..b", "GET k $[?(@[*]==$.numbers[900:])]")]
     [DataRow("GET k $.numbers.stddev() $.numbers.sum() $.numbers.max() $.numbers.index(-5) $.map.keys().last() $.numbers.append(-1).min()")]
     [DataRow("NUMINCRBY k $..n 2", "NUMMULTBY k numbers[*] 2", "DEL k $.map[?(@.n>500)]")]

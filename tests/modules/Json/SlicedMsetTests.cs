@@ -18,6 +18,7 @@ public sealed class SlicedMsetTests
     private static readonly string Filler = JsonSerializer.Serialize(Enumerable.Repeat(new string('f', 12_000), 8));
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow(1)]
     [DataRow(6000)]
     public async Task RandomSteps_GiveTheDocumentsAndRecordsOfARunInMemory(int stringLength)

@@ -9,7 +9,7 @@ public sealed class DumpExchangeTests
     private const int Rounds = 400;
 
     [TestMethod]
-    [TestCategory(RedisServer.Category)]
+    [TestCategory(Tier.Integration)]
     [DataRow(1)]
     [DataRow(2)]
     public async Task Dump_AnyValue_RestoresOnTheOtherServer(int seed)

@@ -51,7 +51,7 @@ public sealed class GlobPatternTests
     }
 
     [TestMethod]
-    [TestCategory(RedisServer.Category)]
+    [TestCategory(Tier.Integration)]
     public void Keys_RandomPatterns_MatchWhatRedisMatches()
     {
         const string Letters = "abc-]";

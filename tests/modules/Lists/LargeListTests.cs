@@ -89,7 +89,7 @@ public sealed class LargeListTests : IAsyncDisposable
 
     /// <summary>A million jobs: every one comes out once and in its turn, and any place can be looked at meanwhile.</summary>
     [TestMethod]
-    [TestCategory("long")]
+    [TestCategory(Tier.Extended)]
     public async Task Queue_OfAMillion_KeepsTheOrder()
     {
         const int Jobs = 1_000_000;

@@ -6,6 +6,7 @@ namespace Marekvs.Modules.Tests.Scripting;
 /// <summary>Scripts of random commands answer as on a redis-server beside this test, and leave the same behind: errors
 /// that are caught and errors that are not, on keys that are named and keys that are not.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class RandomScriptTests
 {
     private const int Scripts = 2_000;
@@ -52,6 +53,7 @@ public sealed class RandomScriptTests
 
     /// <summary>They miss so much that they read the store between their commands.</summary>
     [TestMethod]
+    [TestCategory(Tier.Extended)]
     [DataRow(1, 0)]
     [DataRow(2, 2)]
     [DataRow(3, 4096)]

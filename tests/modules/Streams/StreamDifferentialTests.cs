@@ -24,7 +24,7 @@ public sealed partial class StreamDifferentialTests
     private const int RestartEvery = 400;
 
     [TestMethod]
-    [TestCategory(RedisServer.Category)]
+    [TestCategory(Tier.Integration)]
     [DataRow(1, 2)]
     [DataRow(2, 3)]
     [DataRow(3, 2)]

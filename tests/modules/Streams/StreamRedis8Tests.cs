@@ -6,7 +6,7 @@ namespace Marekvs.Modules.Tests.Streams;
 /// <summary>What streams have gained since Redis 7.4, beside Redis 8.8. Times, ids made of them, and the figures of
 /// Redis's tree are taken for equal.</summary>
 [TestClass]
-[TestCategory(RedisServer.Category)]
+[TestCategory(Tier.Integration)]
 public sealed partial class StreamRedis8Tests
 {
     private const string Key = "(s|s|s|s|s|s|s|s|text|none)";

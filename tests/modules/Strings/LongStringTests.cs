@@ -51,7 +51,7 @@ public sealed class LongStringTests
 
     /// <summary>A crash within a checkpoint leaves a store that is ahead of where the replay begins.</summary>
     [TestMethod]
-    [TestCategory(RedisServer.Category)]
+    [TestCategory(Tier.Integration)]
     [DataRow(1, 1 << 30)]
     [DataRow(2, 8 * 1024)]
     public async Task Changes_AtRandomWithCrashes_AnswerAsRedis(int seed, int memoryMax)

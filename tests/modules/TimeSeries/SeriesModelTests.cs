@@ -12,6 +12,7 @@ public sealed class SeriesModelTests
     private static readonly string[] Rules = ["sum", "twa", "countnan", "std.s"];
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow(1, true, 4096)]
     [DataRow(2, true, 0)]
     [DataRow(3, false, 4096)]

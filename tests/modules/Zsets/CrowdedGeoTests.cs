@@ -7,7 +7,7 @@ namespace Marekvs.Modules.Tests.Zsets;
 public sealed class CrowdedGeoTests : CommandTests
 {
     [TestMethod]
-    [TestCategory(RedisServer.Category)]
+    [TestCategory(Tier.Integration)]
     [DataRow(0.0, 0.0, 0.0001)]
     [DataRow(13.4, 52.5, 0.1)]
     [DataRow(180.0, -30.0, 1.0)]

@@ -1,3 +1,5 @@
+using Marekvs.Testing;
+
 namespace Marekvs.Simulation.Tests.Budgets;
 
 [TestClass]
@@ -6,7 +8,7 @@ public sealed class BudgetSimulationTests
     [TestMethod]
     public void Budgets_UnderAllFaults_AreNeverOverspent_AndWhollyUsableAfterwards()
     {
-        List<string> failures = Seeds.RunNamed("MAREKVS_BUDGET_SEED", "MAREKVS_BUDGET_SEEDS", count: 6, static seed => Run(seed, BudgetFault.None));
+        List<string> failures = Seeds.RunNamed("MAREKVS_BUDGET_SEED", "MAREKVS_BUDGET_SEEDS", TestSize.Of(2, 6, whenLong: 100), static seed => Run(seed, BudgetFault.None));
         Assert.IsEmpty(failures, string.Join('\n', failures));
     }
 

@@ -1,3 +1,5 @@
+using Marekvs.Testing;
+
 namespace Marekvs.Simulation.Tests.Coordination;
 
 /// <summary>MAREKVS_HANDOFF_SEEDS selects more seeds, and MAREKVS_HANDOFF_SEED traces one.</summary>
@@ -5,6 +7,7 @@ namespace Marekvs.Simulation.Tests.Coordination;
 public sealed class HandoffTests
 {
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     public void LocksJobsAndNumbers_AreHandedOutOnce_WhileCoordinatorsChange()
     {
         List<string> faults = Seeds.RunNamed("MAREKVS_HANDOFF_SEED", "MAREKVS_HANDOFF_SEEDS", count: 6, seed => Run(seed));
@@ -12,6 +15,7 @@ public sealed class HandoffTests
     }
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow("@owner", 1, DisplayName = "no handoff between partition coordinators")]
     [DataRow("@cross", 2, DisplayName = "no handoff between regions")]
     [DataRow("@lead", 3, DisplayName = "no global coordinator")]

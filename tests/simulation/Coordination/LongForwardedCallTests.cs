@@ -3,6 +3,7 @@ using Marekvs.Abstractions.Cluster;
 using Marekvs.Cluster.Gossip.Reads;
 using Marekvs.Cluster.Gossip.Wire;
 using Marekvs.Simulation.Tests.Ownership;
+using Marekvs.Testing;
 
 namespace Marekvs.Simulation.Tests.Coordination;
 
@@ -45,6 +46,7 @@ public sealed class LongForwardedCallTests : IDisposable
     public void Dispose() => _cluster.Dispose();
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow("HSET")]
     [DataRow("HINCRBY")]
     public void Delete_IsAnswered_HoweverLongItTakes(string filler)

@@ -1,4 +1,5 @@
 using Marekvs.Abstractions.Crdt;
+using Marekvs.Testing;
 
 namespace Marekvs.Simulation.Tests.Identity;
 
@@ -11,6 +12,7 @@ public sealed class ColdCopyTests
     public static IEnumerable<(int, int)> Variants => from nodes in (int[])[2, 4] from seed in Enumerable.Range(1, 2) select (nodes, seed);
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DynamicData(nameof(Variants))]
     public void Copy_ThatStartsAloneAndTakesWrites_LosesNothingThatPeersHave(int nodes, int seed)
     {

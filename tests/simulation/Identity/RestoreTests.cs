@@ -1,5 +1,6 @@
 using Marekvs.Cluster.Gossip.Identity;
 using Marekvs.Simulation.Tests.Ownership;
+using Marekvs.Testing;
 
 namespace Marekvs.Simulation.Tests.Identity;
 
@@ -13,6 +14,7 @@ public sealed class RestoreTests
         from nodes in (int[])[2, 5] from isLabelled in (bool[])[false, true] from seed in Enumerable.Range(1, 3) select (nodes, isLabelled, seed);
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DynamicData(nameof(Variants))]
     public void OldDisk_ThatReturnsAfterARestore_DoesNotRepeatItsFlush(int nodes, bool isLabelled, int seed)
     {
@@ -52,6 +54,7 @@ public sealed class RestoreTests
     }
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow(true, 1)]
     [DataRow(false, 3)]
     public void Partitions_WithoutABackup_AreUnavailableUntilGivenUp(bool awaitsOwners, int index)

@@ -31,7 +31,7 @@ public sealed class LocalChaosTests
 
     private static void RunSeeds(Func<int, (string? Fault, IReadOnlyList<string> History)> run)
     {
-        List<string> failures = Seeds.RunNamed(SeedVariable, SeedsVariable, TestSize.Of(4, whenLong: 500), run);
+        List<string> failures = Seeds.RunNamed(SeedVariable, SeedsVariable, TestSize.Of(2, 4, whenLong: 500), run);
         Assert.IsEmpty(failures, string.Join('\n', failures));
     }
 

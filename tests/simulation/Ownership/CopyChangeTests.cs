@@ -1,3 +1,5 @@
+using Marekvs.Testing;
+
 namespace Marekvs.Simulation.Tests.Ownership;
 
 /// <summary>A node changes its copy of a key while it is cut off, and lets go of its journal: the copy is all that can tell
@@ -28,13 +30,13 @@ public sealed class CopyChangeTests
         ("XADD k 1 f v; XADD k 2 f v; XGROUP CREATE k g 0", ["DEL k", "XDEL k 1", "XTRIM k MAXLEN 0", "XGROUP DESTROY k g"]),
     ];
 
-    private static IEnumerable<(string, string, int, bool, bool)> Rows =>
+    private static IEnumerable<(string, string, int, bool, bool)> Rows => TestSize.Sample(
         from of in Cases
         from change in of.Changes
         from filler in (int[])[Copier, Owner]
         from crashes in (bool[])[false, true]
         from isCold in (bool[])[false, true]
-        select (of.Fill, change, filler, crashes, isCold);
+        select (of.Fill, change, filler, crashes, isCold));
 
     [TestMethod]
     [DynamicData(nameof(Rows))]

@@ -1,3 +1,5 @@
+using Marekvs.Testing;
+
 namespace Marekvs.Simulation.Tests.Ownership;
 
 /// <summary>A client removes something at a copy, and the journal is let go before an owner has heard of it. Only the copy can
@@ -40,6 +42,7 @@ public sealed class CopyRemovalTests
         select (story.Write, story.Removal, story.Read, story.Answer, isOwn, restart);
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DynamicData(nameof(Cases))]
     public void Removal_ReachesTheOwners(string write, string removal, string read, string answer, bool isOwn, Restart restart)
     {

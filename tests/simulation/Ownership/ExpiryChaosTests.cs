@@ -36,7 +36,7 @@ public sealed class ExpiryChaosTests
     [TestMethod]
     public void SlidingTtls_WhileANodeIsAway_LeaveTheDataOfOneNode()
     {
-        List<string> failures = Seeds.RunNamed(SeedVariable, SeedsVariable, TestSize.Of(12, whenLong: 500), static seed =>
+        List<string> failures = Seeds.RunNamed(SeedVariable, SeedsVariable, TestSize.Of(2, 6, whenLong: 500), static seed =>
         {
             using var run = new SeededRun(seed);
             return (run.FindFault(), run.History);

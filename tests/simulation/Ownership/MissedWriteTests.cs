@@ -1,3 +1,5 @@
+using Marekvs.Testing;
+
 namespace Marekvs.Simulation.Tests.Ownership;
 
 /// <summary>A node writes a key while one owner is away, and lets go of copy and journal. Then it is cut off with that owner.</summary>
@@ -28,11 +30,13 @@ public sealed class MissedWriteTests
         select (write.Known, write.Missed, then);
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DynamicData(nameof(Cases))]
     public void Delete_RemovesWhatItsNodeWrote(string known, string missed, Then then) =>
         Assert.AreEqual(-2, Outcome(known, missed, then, cut: "DEL $", read: "TTL $").Number);
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DynamicData(nameof(Cases))]
     public void Delete_SparesWhatComesAfterIt(string known, string missed, Then then) =>
         Assert.AreEqual("c", string.Concat(Outcome(known, missed, then, cut: "UNLINK $; SADD $ c", read: "SMEMBERS $").Texts));

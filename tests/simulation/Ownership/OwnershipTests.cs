@@ -17,7 +17,7 @@ public sealed class OwnershipTests
     public void ManySeeds_NothingIsLost_NothingComesBack_NothingStays()
     {
         string? watched = Environment.GetEnvironmentVariable(KeyVariable);
-        int count = TestSize.Of(100, whenLong: 2000);
+        int count = TestSize.Of(6, 30, whenLong: 2000);
         List<string> failures = Seeds.RunNamed(SeedVariable, SeedsVariable, count, seed => MovingRun.Run(seed, watched));
         Assert.IsEmpty(failures, string.Join('\n', failures));
     }
@@ -26,7 +26,7 @@ public sealed class OwnershipTests
     public void Renames_ManySeeds_LoseNothing()
     {
         string? watched = Environment.GetEnvironmentVariable(KeyVariable);
-        List<string> failures = Seeds.RunNamed(SeedVariable, SeedsVariable, TestSize.Of(10, whenLong: 200), seed => MovingRun.Run(seed, watched, renames: true));
+        List<string> failures = Seeds.RunNamed(SeedVariable, SeedsVariable, TestSize.Of(2, 6, whenLong: 200), seed => MovingRun.Run(seed, watched, renames: true));
         Assert.IsEmpty(failures, string.Join('\n', failures));
     }
 

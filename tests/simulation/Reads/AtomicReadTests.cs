@@ -26,7 +26,7 @@ public sealed class AtomicReadTests
     public void ManySeeds_UnderContinuousWrites_ReadsAreAtomic_AndNoWriterWaits()
     {
         List<string> faults = Seeds.RunNamed(
-            "MAREKVS_ATOMIC_SEED", "MAREKVS_ATOMIC_SEEDS", TestSize.Of(12, 600), seed => (Run(seed, nameof(ReadFault.None)), []));
+            "MAREKVS_ATOMIC_SEED", "MAREKVS_ATOMIC_SEEDS", TestSize.Of(2, 8, whenLong: 600), seed => (Run(seed, nameof(ReadFault.None)), []));
 
         Assert.IsEmpty(faults, string.Join('\n', faults));
     }

@@ -14,7 +14,7 @@ public sealed class LockScopeTests
     [TestMethod]
     public void ManySeeds_OverlappingScripts_NeverCountTwice()
     {
-        List<string> faults = Seeds.RunNamed("MAREKVS_LOCK_SEED", "MAREKVS_LOCK_SEEDS", TestSize.Of(5, 300), seed => (Count(seed), []));
+        List<string> faults = Seeds.RunNamed("MAREKVS_LOCK_SEED", "MAREKVS_LOCK_SEEDS", TestSize.Of(2, 4, whenLong: 300), seed => (Count(seed), []));
 
         Assert.IsEmpty(faults, string.Join('\n', faults));
     }

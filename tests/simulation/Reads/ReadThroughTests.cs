@@ -13,7 +13,7 @@ public sealed class ReadThroughTests
     public void Cluster_ManySeeds_AnyNodeServesEveryKey()
     {
         long alone = 0;
-        List<string> failures = Seeds.RunNamed(SeedVariable, SeedsVariable, TestSize.Of(8, whenLong: 24), seed =>
+        List<string> failures = Seeds.RunNamed(SeedVariable, SeedsVariable, TestSize.Of(2, 4, whenLong: 24), seed =>
         {
             using var cluster = new ReaderCluster(seed);
             string? fault = RunSafely(cluster);

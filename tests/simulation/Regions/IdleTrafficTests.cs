@@ -1,9 +1,11 @@
 using Marekvs.Simulation.Tests.Ownership;
 using Marekvs.Simulation.Tests.Reads;
+using Marekvs.Testing;
 
 namespace Marekvs.Simulation.Tests.Regions;
 
 [TestClass]
+[TestCategory(Tier.Extended)]
 public sealed class IdleTrafficTests(TestContext context)
 {
     [TestMethod]

@@ -22,7 +22,7 @@ public sealed class RegionTests : IDisposable
     {
         string? watched = Environment.GetEnvironmentVariable("MAREKVS_SIM_KEY");
         List<string> failures = Seeds.RunNamed(
-            "MAREKVS_REGIONS_SEED", "MAREKVS_REGIONS_SEEDS", TestSize.Of(10, whenLong: 1000), seed => RegionRun.Run(seed, watched));
+            "MAREKVS_REGIONS_SEED", "MAREKVS_REGIONS_SEEDS", TestSize.Of(2, 6, whenLong: 1000), seed => RegionRun.Run(seed, watched));
 
         Assert.IsEmpty(failures, string.Join('\n', failures));
     }

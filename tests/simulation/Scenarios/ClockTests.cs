@@ -1,5 +1,6 @@
 using System.Globalization;
 using Marekvs.Storage.Engine.Causality;
+using Marekvs.Testing;
 
 namespace Marekvs.Simulation.Tests.Scenarios;
 
@@ -32,6 +33,7 @@ public sealed class ClockTests
 
     /// <summary>All add in one moment, of which one clock says that it is three seconds ago.</summary>
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow(Delivery.Stream)]
     [DataRow(Delivery.Exchange)]
     [DataRow(Delivery.Unreliable)]

@@ -2,6 +2,7 @@ using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
 using Marekvs.Cluster.Gossip.AntiEntropy;
 using Marekvs.Cluster.Gossip.Wire;
+using Marekvs.Testing;
 
 namespace Marekvs.Simulation.Tests.Scenarios;
 
@@ -88,6 +89,7 @@ public sealed class ComparisonTests
     }
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow(10_000, 0)]
     [DataRow(0, 6000)]
     public void Peer_ThatTakesLongerForEachAnswerThanItIsWaitedFor_IsCompared(int diskMilliseconds, int networkMilliseconds)

@@ -35,7 +35,7 @@ public sealed class DeliveryTests
     [TestMethod]
     public void ConcurrentWrites_ByStreamOrByRepair_MergeAlike()
     {
-        List<string> failures = Seeds.RunNamed(SeedVariable, SeedsVariable, TestSize.Of(6, whenLong: 300), static seed =>
+        List<string> failures = Seeds.RunNamed(SeedVariable, SeedsVariable, TestSize.Of(2, 6, whenLong: 300), static seed =>
         {
             List<string> history = [];
             string? fault = Run(seed, Delivery.Stream, history).Zip(Run(seed, Delivery.Exchange, history: []))

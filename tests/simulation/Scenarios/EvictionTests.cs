@@ -1,5 +1,6 @@
 using Marekvs.Cluster.Gossip.AntiEntropy;
 using Marekvs.Storage.Engine.Causality;
+using Marekvs.Testing;
 
 namespace Marekvs.Simulation.Tests.Scenarios;
 
@@ -12,6 +13,7 @@ public sealed class EvictionTests
 
     /// <summary>Both delete what the other has, and go on adding.</summary>
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow(Delivery.Stream)]
     [DataRow(Delivery.Exchange)]
     [DataRow(Delivery.Unreliable)]

@@ -141,6 +141,7 @@ public sealed class JsonDocumentTests
 
     /// <summary>The replica collects nothing and gets no command for what the nodes collect, so it also shows that this changes no document.</summary>
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow(Delivery.Stream, 1, int.MaxValue)]
     [DataRow(Delivery.Stream, 2, 2)]
     [DataRow(Delivery.Exchange, 3, int.MaxValue)]

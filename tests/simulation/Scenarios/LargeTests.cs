@@ -1,4 +1,5 @@
 using System.Globalization;
+using Marekvs.Testing;
 
 namespace Marekvs.Simulation.Tests.Scenarios;
 
@@ -13,6 +14,7 @@ public sealed class LargeTests
     private const long CheckpointedMilliseconds = 5000;
 
     [TestMethod]
+    [TestCategory(Tier.Extended)]
     [DataRow(Delivery.Stream)]
     [DataRow(Delivery.Exchange)]
     [DataRow(Delivery.Unreliable)]
@@ -72,6 +74,7 @@ public sealed class LargeTests
     /// <summary>A queue that is much longer than memory: how much is read for a pop does not depend on what was popped.
     /// </summary>
     [TestMethod]
+    [TestCategory(Tier.Extended)]
     [DataRow(Delivery.Stream)]
     [DataRow(Delivery.Exchange)]
     [DataRow(Delivery.Unreliable)]

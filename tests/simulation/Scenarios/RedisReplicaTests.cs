@@ -7,7 +7,7 @@ namespace Marekvs.Simulation.Tests.Scenarios;
 
 /// <summary>One node tells a Redis of all that any node writes, in whichever way and order that arrives.</summary>
 [TestClass]
-[TestCategory(RedisServer.Category)]
+[TestCategory(Tier.Integration)]
 public sealed class RedisReplicaTests
 {
     private const int Rounds = 5;

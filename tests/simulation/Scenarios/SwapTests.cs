@@ -1,6 +1,7 @@
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Cluster.Coordination;
+using Marekvs.Testing;
 
 namespace Marekvs.Simulation.Tests.Scenarios;
 
@@ -12,6 +13,7 @@ public sealed class SwapTests
     private const int Histories = 4;
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow(Delivery.Stream)]
     [DataRow(Delivery.Exchange)]
     [DataRow(Delivery.Unreliable)]

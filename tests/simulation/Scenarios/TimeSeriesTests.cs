@@ -1,3 +1,5 @@
+using Marekvs.Testing;
+
 namespace Marekvs.Simulation.Tests.Scenarios;
 
 /// <summary>Sealing and downsampling against concurrent writes. <c>TS.SEAL</c> stands for a step of each node's background job.</summary>
@@ -54,6 +56,7 @@ public sealed class TimeSeriesTests
 
     /// <summary>The source of <c>hourly</c> keeps less than a bucket, and <c>k</c> loses ranges.</summary>
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DynamicData(nameof(Deliveries))]
     public void Destinations_ConvergeToTheAggregateOfTheMergedSource(Delivery delivery)
     {
