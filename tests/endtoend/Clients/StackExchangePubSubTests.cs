@@ -8,7 +8,7 @@ namespace Marekvs.EndToEnd.Clients;
 
 /// <summary>The client most .NET programs use, publishing and listening through a real node.</summary>
 [TestClass]
-[TestCategory(Tier.Quick)]
+[TestCategory(Tier.Integration)]
 public sealed class StackExchangePubSubTests
 {
     private static readonly TimeSpan Patience = Eventually.Patience;

@@ -7,7 +7,7 @@ namespace Marekvs.EndToEnd.Clients;
 /// <summary>StackExchange.Redis with nodes that show themselves as single servers: it sends what it would keep back
 /// from a cluster, and goes on with another node when one dies.</summary>
 [TestClass]
-[TestCategory(Tier.Integration)]
+[TestCategory(Tier.Extended)]
 public sealed class StackExchangeSingleTests
 {
     [TestMethod]

@@ -13,6 +13,7 @@ public sealed class HybridWindowTests
     private const int Bound = 8 * 1024 * 1024;
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     public async Task Windows_LargerThanTheBudget_AreNotHeld()
     {
         var memory = new LiveMemory();

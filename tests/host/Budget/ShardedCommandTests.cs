@@ -7,7 +7,7 @@ namespace Marekvs.Host.Tests.Budget;
 /// <summary>The cases of <see cref="CommandMemoryTests"/> get the same replies from two real nodes that store half of the keys each. They run
 /// once through each node, so every key is remote once.</summary>
 [TestClass]
-[TestCategory(Tier.Integration)]
+[TestCategory(Tier.Extended)]
 public sealed class ShardedCommandTests
 {
     private static readonly string[] Usual = ["lists", "one huge string"];

@@ -65,6 +65,7 @@ public sealed class UserMergeTests
     }
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     public void RandomEdits_MergeAlikeInAnyOrder_AndAllowNothingThatAVersionDenies()
     {
         int allowed = 0;

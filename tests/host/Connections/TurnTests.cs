@@ -16,6 +16,7 @@ public sealed class TurnTests
 
     /// <summary>The thread must be free at once, also when another goes on before it has left.</summary>
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow("commands")]
     [DataRow("errors")]
     [DataRow("commands that take long")]

@@ -68,6 +68,7 @@ public sealed class TimeSeriesExchangeTests
 
     /// <summary>It splits, cuts and replaces more chunks than one slice holds.</summary>
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     public async Task Replica_GetsAScriptThatRunsInSlices()
     {
         await using TestNode master = await TestNode.StartAsync(Modules);

@@ -44,6 +44,7 @@ public sealed class SearchModelTests
     }
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     public async Task ShardedCluster_WhilePartitionsMove_AnswersForEachDocumentOnce()
     {
         (string, string)[] sharded = [("MAREKVS_PARTIAL", "true"), ("MAREKVS_REPLICAS", "2"), ("MAREKVS_DROP_SECONDS", "1"), Modules];

@@ -45,6 +45,7 @@ public sealed class SearchSpillTests
 
     /// <summary>The filter's matches take two batches, and the nearest documents are in both.</summary>
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow("FLAT 6")]
     [DataRow("HNSW 10 M 4 EF_CONSTRUCTION 20")]
     public async Task VectorQueries_WithASmallBudget_MatchThoseWithALargeOne(string algorithm)

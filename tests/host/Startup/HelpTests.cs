@@ -2,12 +2,11 @@ using System.CommandLine;
 using System.Diagnostics;
 using Marekvs.Host.Settings;
 using Marekvs.Host.Startup;
-using Marekvs.Testing;
 
 namespace Marekvs.Host.Tests.Startup;
 
 [TestClass]
-[TestCategory(Tier.Quick)]
+[TestCategory(Testing.Tier.Quick)]
 public sealed class HelpTests
 {
     [TestMethod]

@@ -28,7 +28,7 @@ public sealed partial class TierTests
         ];
 
         Assert.IsGreaterThan(1, starters.Length);
-        Assert.AreEqual("", string.Join('\n', starters.Where(file => !File.ReadAllText(file).Contains("[TestCategory(Tier.", StringComparison.Ordinal))));
+        Assert.AreEqual("", string.Join('\n', starters.Where(file => !File.ReadAllText(file).Contains("[TestCategory(", StringComparison.Ordinal))));
     }
 
     [GeneratedRegex(@"\b(NodeProcess|ProcessCluster|RedisServer|Redis8Comparison|RealMaster|Prerequisites)\b")]

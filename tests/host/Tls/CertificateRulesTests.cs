@@ -18,6 +18,7 @@ public sealed class CertificateRulesTests : IDisposable
     public void Dispose() => _authority.Dispose();
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow(KeyUsage, "03020780", true, DisplayName = "digitalSignature")]
     [DataRow(KeyUsage, "03020520", false, DisplayName = "keyEncipherment")]
     [DataRow(NetscapeType, "030206C0", true, DisplayName = "client and server")]

@@ -34,6 +34,7 @@ public sealed class ClusterTlsTests
     }
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow("no")]
     [DataRow("optional")]
     public async Task Node_WithoutATrustedCertificate_IsKeptOut(string demand)
