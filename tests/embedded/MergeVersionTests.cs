@@ -8,6 +8,7 @@ using Microsoft.Extensions.Logging;
 namespace Marekvs.Embedded.Tests;
 
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class MergeVersionTests
 {
     [TestMethod]

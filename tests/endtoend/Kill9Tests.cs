@@ -46,7 +46,7 @@ public sealed class Kill9Tests
 
     private static async Task RunAsync(NodeSettings settings, int longRounds, int seed)
     {
-        int rounds = TestSize.Of(3, whenLong: longRounds);
+        int rounds = TestSize.Of(1, 3, whenLong: longRounds);
         using var data = new TemporaryDirectory();
         var random = new Random(seed);
         var history = new SurvivalHistory(Connections);

@@ -71,6 +71,7 @@ public sealed class BoundedLedgerTests : IAsyncDisposable
     }
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     public async Task Sums_OfCollectionsLoadedWithoutTheirElements_LeaveNothingBehind()
     {
         Bound("allkeys-lru", keys: 0);
@@ -106,6 +107,7 @@ public sealed class BoundedLedgerTests : IAsyncDisposable
     }
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow("allkeys-lru")]
     [DataRow("allkeys-lfu")]
     public async Task Eviction_OfUnlistedKeys_ReadsFewRowsAndLooksEachUpOnce(string policy)
@@ -139,6 +141,7 @@ public sealed class BoundedLedgerTests : IAsyncDisposable
     }
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     public async Task UseOnAPeer_SparesAnUnlistedKey()
     {
         Bound("allkeys-lru", keys: 0);

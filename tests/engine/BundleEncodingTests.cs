@@ -2,6 +2,7 @@ using System.Text;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
 using Marekvs.Storage.Engine.Resident;
+using Marekvs.Testing;
 
 namespace Marekvs.Storage.Engine.Tests;
 
@@ -41,6 +42,7 @@ public sealed class BundleEncodingTests
     }
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     public void RandomEdits_OfAView_ActAsInATree_AndSurviveEncoding()
     {
         int edited = 0;

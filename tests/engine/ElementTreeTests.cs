@@ -1,5 +1,6 @@
 using System.Text;
 using Marekvs.Storage.Engine.Resident;
+using Marekvs.Testing;
 
 namespace Marekvs.Storage.Engine.Tests;
 
@@ -12,6 +13,7 @@ public sealed class ElementTreeTests
     private readonly SortedDictionary<string, bool> _model = new(StringComparer.Ordinal);
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow(1, 50, "e")]
     [DataRow(2, 500, "e")]
     [DataRow(3, 20_000, "e")]

@@ -17,6 +17,7 @@ public sealed class LargeCheckpointTests
     private readonly Random _random = new(1);
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     public async Task Checkpoint_WhileTheCollectionChanges_ACrashLosesNothing()
     {
         await using KeyspaceRunner runner = Open(new SortedStore());

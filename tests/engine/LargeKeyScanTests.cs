@@ -11,6 +11,7 @@ public sealed class LargeKeyScanTests
     private const int Keys = 3 * Limits.ScanBatchKeys;
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow(0)]
     [DataRow(1)]
     public async Task KeysInMemoryAndOnDisk_AreEachListedOnce(int database)

@@ -25,6 +25,7 @@ public sealed class LargeLoadTests : IAsyncDisposable
     public ValueTask DisposeAsync() => _runner.DisposeAsync();
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow("SET #", "MGET #")]
     [DataRow("SET #", "GETEX # EX 100")]
     [DataRow("SET #", "STEPS GET #")]

@@ -22,6 +22,7 @@ public sealed class MediumCollectionTests : IDisposable
     public void Dispose() => _store.Dispose();
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow("RPUSH k #~", "LLEN k", 1, 1)]
     [DataRow("RPUSH k #~", "PERSIST k", 1, 1)]
     [DataRow("RPUSH k #~", "DEL k", 1, 1)]

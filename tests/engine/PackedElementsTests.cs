@@ -1,5 +1,6 @@
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Storage.Engine.Resident;
+using Marekvs.Testing;
 
 namespace Marekvs.Storage.Engine.Tests;
 
@@ -13,6 +14,7 @@ public sealed class PackedElementsTests
     private readonly ElementTree _tree = new();
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow(1)]
     [DataRow(2)]
     [DataRow(3)]

@@ -13,12 +13,12 @@ namespace Marekvs.Storage.Engine.Tests;
 /// in and go out of memory, checkpoints and crashes happen, and every count, position and walk stays exact.
 /// </summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class PagedModelTests
 {
+    private const int Steps = 1500;
     private const int Bags = 3;
     private const int Names = 150;
-
-    private static readonly int Steps = TestSize.Of(400, 1500, whenLong: 1500);
 
     /// <summary>How long a call may wait for a disk that is held up before the disk gets going again.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(20);

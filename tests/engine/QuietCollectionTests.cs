@@ -67,6 +67,7 @@ public sealed class QuietCollectionTests
 
     /// <summary>Packing the keys of a load shrinks the resident data as a mass delete does.</summary>
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     public async Task Load_ThatEndsBelowItsPeak_IsCollectedOnceTheNodeIsIdle()
     {
         using var directory = new TemporaryDirectory();

@@ -51,6 +51,7 @@ public sealed class ReaperTests
 
     /// <summary>Keys with one deadline are looked up in the order in which they are scanned.</summary>
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow(0, 100)]
     [DataRow(3, 100)]
     [DataRow(0, 1)]

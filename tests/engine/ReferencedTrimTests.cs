@@ -11,6 +11,7 @@ public sealed class ReferencedTrimTests
     private const int Entries = 24_000;
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow("XTRIM k MAXLEN 0 ACKED", 20_000, 20_000)]
     [DataRow("XTRIM k MAXLEN 0 DELREF", 0, 0)]
     [DataRow("XADD k MAXLEN 23000 ACKED * f v", 23_000, 20_000)]
@@ -58,6 +59,7 @@ public sealed class ReferencedTrimTests
     }
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow("XTRIM k MAXLEN 0 ACKED")]
     [DataRow("XADD k MAXLEN 0 ACKED * f v")]
     public async Task PendingEntriesOnDisk_AreNotLookedUpOneByOne(string command)
@@ -89,6 +91,7 @@ public sealed class ReferencedTrimTests
 
     /// <summary>Without a tombstone, the range goes in many slices.</summary>
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow(0, false)]
     [DataRow(1, false)]
     [DataRow(20, true)]

@@ -228,6 +228,7 @@ public sealed class RestTests : IAsyncDisposable
     }
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow(40)]
     [DataRow(1000)]
     public async Task Keys_OfAllSizesUnderATinyBound_AreNeverWrong(int bytesMax)

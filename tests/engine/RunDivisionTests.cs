@@ -11,6 +11,7 @@ public sealed class RunDivisionTests
     private const int Elements = 12_000;
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow("XADD k # f v", "XTRIM k MAXLEN 1000")]
     [DataRow("XADD k # f v", "XTRIM k MINID 11001")]
     [DataRow("XADD k # f v", "XADD k 20000 f v; XTRIM k MAXLEN 1001")]

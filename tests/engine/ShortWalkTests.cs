@@ -15,6 +15,7 @@ public sealed class ShortWalkTests
     private const int HalfRun = 260;
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow("ZADD k # m#", "ZRANGEBYSCORE k # +inf LIMIT 0 5", 17, 1)]
     [DataRow("ZADD k # m#", "ZRANGE k # -inf BYSCORE REV LIMIT 0 5", 17, 1)]
     [DataRow("ZADD k # m#", "ZRANGEBYSCORE k # +inf LIMIT 0 100", 250, 2)]

@@ -47,6 +47,7 @@ public sealed class WriteBackpressureTests : IDisposable
     }
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     public async Task RangeRemoval_IsStoredInBoundedBatches()
     {
         await using KeyspaceRunner runner = Open();
@@ -210,6 +211,7 @@ public sealed class WriteBackpressureTests : IDisposable
 
     /// <summary>Until the store has its removal, a small key takes more memory than before.</summary>
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     public async Task Expiry_WhileCheckpointsFail_TakesBoundedMemory()
     {
         await using KeyspaceRunner runner = Open();

@@ -6,7 +6,7 @@ public static class Tier
     /// <summary>Runs in <c>dotnet test</c>. It is the default, so only tests that start a process name it.</summary>
     public const string Quick = "quick";
 
-    /// <summary>Runs in <c>.ci/run</c>: it starts processes, needs root or another program, or takes seconds.</summary>
+    /// <summary>Runs in <c>.ci/run</c>: it starts processes, needs root or another program, or takes over a second.</summary>
     public const string Integration = "integration";
 
     /// <summary>Runs in <c>./dev.sh test long</c>.</summary>

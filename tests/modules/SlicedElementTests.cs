@@ -88,6 +88,7 @@ public sealed class SlicedElementTests
     }
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     public async Task LargeReply_OfACommittedCommand_IsNotRefusedByTheBufferBudget()
     {
         await using KeyspaceRunner node = await OpenAsync(Small with { RunsInline = false }, Hash + new string('@', 30));
@@ -137,6 +138,7 @@ public sealed class SlicedElementTests
     }
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow($"{Hash}; HSET a kept v; EXPIRE a 50", "HSET a %,x")]
     [DataRow($"{Hash}; HEXPIRE a 50 FIELDS 1 #", "HEXPIRE a 90 FIELDS 100 %")]
     [DataRow(Stream, "XACKDEL a g IDS 100 1-%")]

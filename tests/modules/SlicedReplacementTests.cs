@@ -19,6 +19,7 @@ public sealed class SlicedReplacementTests
     ];
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DynamicData(nameof(Payloads))]
     public async Task Restore_OverManyCounters_GivesTheSameAsInOneStep(string fill, string options)
     {
@@ -88,6 +89,7 @@ public sealed class SlicedReplacementTests
 
     /// <summary>No range tombstone can be written.</summary>
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow("XADD s MAXLEN 3 * f v")]
     [DataRow("XADD s MAXLEN 0 2-1 f v")]
     [DataRow("XADD s MINID 1-1100 2-* f v")]

@@ -151,6 +151,7 @@ public sealed class StagedTransactionTests
 
     /// <summary>The transaction takes effect at its commit, whatever expires before its last slice.</summary>
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow("SADD k m#; EXPIRE k 50", "PERSIST k")]
     [DataRow("SET k v EX 50", "EXPIRE k 90")]
     [DataRow("INCR k; EXPIRE k 50", "INCR k; EXPIRE k 90")]
@@ -399,6 +400,7 @@ public sealed class StagedTransactionTests
 
     /// <summary>No command asks for slices.</summary>
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow(2_000, false, false)]
     [DataRow(20_000, false, true)]
     [DataRow(20_000, true, true)]

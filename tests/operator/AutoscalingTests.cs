@@ -1,5 +1,6 @@
 using k8s.Models;
 using Marekvs.Operator.Model;
+using Marekvs.Testing;
 
 namespace Marekvs.Operator.Tests;
 
@@ -9,6 +10,7 @@ public sealed class AutoscalingTests : ModelTest
     private static readonly AutoscalingSpec Targets = new(6, MemoryPercent: 50, DiskPercent: 50, CommandsPerSecond: 1000, PeriodSeconds: 10);
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow("memory")]
     [DataRow("disk")]
     [DataRow("rate")]

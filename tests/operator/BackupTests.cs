@@ -3,6 +3,7 @@ using Marekvs.Operator.Decisions;
 using Marekvs.Operator.Model;
 using Marekvs.Operator.Objects;
 using Marekvs.Operator.Tests.Doubles;
+using Marekvs.Testing;
 
 namespace Marekvs.Operator.Tests;
 
@@ -17,6 +18,7 @@ public sealed class BackupTests : ModelTest
     private bool IsGone => World.Store.All<MarekvsCluster>() is [];
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     public async Task Backup_ThatIsRequested_IsMadeOnceAndBeforeOtherChanges()
     {
         await World.SettleAsync(spec => spec with { Backups = Once, Size = 3 });

@@ -3,6 +3,7 @@ using k8s.Models;
 using Marekvs.Operator.Control;
 using Marekvs.Operator.Model;
 using Marekvs.Operator.Tests.Doubles;
+using Marekvs.Testing;
 
 namespace Marekvs.Operator.Tests;
 
@@ -11,6 +12,7 @@ public sealed class FailureTests : ModelTest
 {
     /// <summary>An operator that is killed at a request, and an API server that goes away there, leave the same behind.</summary>
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow(false)]
     [DataRow(true)]
     public async Task EveryChange_ThatIsCutOff_HappensOnce(bool takesEffect)
@@ -32,6 +34,7 @@ public sealed class FailureTests : ModelTest
     }
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow(1)]
     [DataRow(2)]
     [DataRow(3)]

@@ -2,6 +2,7 @@ using k8s.Models;
 using Marekvs.Operator.Decisions;
 using Marekvs.Operator.Model;
 using Marekvs.Operator.Tests.Doubles;
+using Marekvs.Testing;
 
 namespace Marekvs.Operator.Tests;
 
@@ -24,6 +25,7 @@ public sealed class ScalingTests : ModelTest
     }
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow(2, 0)]
     [DataRow(2, 1)]
     [DataRow(2, 2)]

@@ -1,6 +1,7 @@
 using k8s.Models;
 using Marekvs.Operator.Model;
 using Marekvs.Operator.Tests.Doubles;
+using Marekvs.Testing;
 
 namespace Marekvs.Operator.Tests;
 
@@ -27,6 +28,7 @@ public sealed class SecretRotationTests : ModelTest
     }
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow(Old)]
     [DataRow("third")]
     public async Task Key_ChangedAgainDuringTheSwitch_SplitsNothing(string key)

@@ -28,6 +28,7 @@ public sealed class WatchTests : ModelTest
     }
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow("ends")]
     [DataRow("is refused")]
     [DataRow("is too old")]

@@ -26,11 +26,13 @@ public sealed class PowerTests
         AssertFound(firstSeed, seed => SimulationOptions.From(seed) with { Faults = Enum.Parse<ReplicationFault>(fault) });
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     public void AntiEntropy_VectorAdoptedEarly_IsFound() =>
         AssertFound(firstSeed: 1, seed => SimulationOptions.From(seed) with { ExchangeFault = ExchangeFault.AdoptEarly });
 
     /// <summary>What anti-entropy would repair before anybody looks.</summary>
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow(nameof(ReplicationFault.ForgetClear), 36)]
     [DataRow(nameof(ReplicationFault.ForgetTombstones), 6)]
     [DataRow(nameof(ReplicationFault.ForgetResets), 3)]
@@ -41,6 +43,7 @@ public sealed class PowerTests
 
     /// <summary>Nothing but a script writes and then fails.</summary>
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     public void Scripts_WhatOneDidBeforeItsErrorWithheld_IsFound() =>
         AssertFound(firstSeed: 2, seed => SimulationOptions.WithScripts(seed) with { Faults = ReplicationFault.WithholdFailed });
 

@@ -41,6 +41,7 @@ public sealed class LiteDbSpaceTests : StorageContract<LiteDbProvider>
     }
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     public void Copy_KilledAtEveryStep_LeavesTheDurableRows()
     {
         Store.Commit(Puts(0, 1000, valueBytes: 100));
@@ -81,6 +82,7 @@ public sealed class LiteDbSpaceTests : StorageContract<LiteDbProvider>
     }
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow(800, 60_000)]
     [DataRow(1, 48_000_000)]
     public void PageCache_AfterALargeBatchAndItsDeletion_StaysSmall(int count, int valueBytes)

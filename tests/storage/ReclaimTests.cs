@@ -17,6 +17,7 @@ public abstract class StorageReclaimContract<TProvider> : StorageContract<TProvi
     protected virtual int EmptyBytesMax => RowBytes;
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow("delete", false)]
     [DataRow("delete", true)]
     [DataRow("range", false)]

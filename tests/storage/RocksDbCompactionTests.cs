@@ -17,6 +17,7 @@ public sealed class RocksDbCompactionTests : StorageContract<RocksDbProvider>
     private const string SlowDisk = ";max_bytes_for_level_base=1048576;rate_limiter_bytes_per_sec=1048576";
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     public async Task Reclaiming_WhileWritesFillLevelZero_DoesNotHoldUpItsCompaction()
     {
         var settings = new ProviderSettings(Provider.Settings, new Dictionary<string, string>());
@@ -81,6 +82,7 @@ public sealed class RocksDbCompactionTests : StorageContract<RocksDbProvider>
     }
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     public async Task DropFiles_DuringACompaction_HasItRepeated()
     {
         var settings = new ProviderSettings(Provider.Settings, new Dictionary<string, string>());
@@ -141,6 +143,7 @@ public sealed class RocksDbCompactionTests : StorageContract<RocksDbProvider>
 
     /// <summary>Directly above the last level, its file could only be compacted with all of that level at once.</summary>
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     public void Commit_OfAWideSortedBatch_AboveEmptyLevels_NeedsNoLargeCompaction()
     {
         FillLastLevel();

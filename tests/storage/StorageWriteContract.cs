@@ -1,4 +1,5 @@
 using Marekvs.Abstractions.Storage;
+using Marekvs.Testing;
 
 namespace Marekvs.Storage.Tests;
 
@@ -169,6 +170,7 @@ public abstract class StorageWriteContract<TProvider> : StorageContract<TProvide
     }
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     public void Get_KeyAndValueOf16MiB_ReturnsIt()
     {
         var random = new Random(16);

@@ -40,6 +40,7 @@ public sealed class StalledShardTests : IAsyncDisposable
     }
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     public async Task FetchOfAKeyThatCannotBeLoaded_IsRefused_WithoutAReadOnTheProtocolThread()
     {
         await FormAsync();

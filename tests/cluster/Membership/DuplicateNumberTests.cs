@@ -1,5 +1,6 @@
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Cluster.Gossip.Wire;
+using Marekvs.Testing;
 
 namespace Marekvs.Cluster.Tests.Membership;
 
@@ -10,6 +11,7 @@ public sealed class DuplicateNumberTests
     private static readonly PeerAddress Elsewhere = new("10.0.1.3", 7946);
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow(3)]
     [DataRow(15)]
     public void Younger_RefusesToServeAndSaysWhy_TheOlderGoesOn(int count)

@@ -14,6 +14,7 @@ public sealed class FoundingTests
     private static readonly ushort[] Numbers = [1, 2, 3, 4, 5];
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow("one seed")]
     [DataRow("the same list")]
     [DataRow("the others")]

@@ -38,6 +38,7 @@ public sealed class MembershipTests
     }
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow(3)]
     [DataRow(10)]
     [DataRow(50)]
@@ -121,6 +122,7 @@ public sealed class MembershipTests
     }
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow(6)]
     [DataRow(30)]
     public void Cut_IntoHalves_EachGoesOnAndBothMeetAgain(int count)
@@ -159,6 +161,7 @@ public sealed class MembershipTests
     }
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     public void Loss_OfAThird_TakesNobodyForDown()
     {
         var cluster = new SimulatedCluster(seed: 6) { Loss = 0.3, Doubling = 0.1, DelayMax = 300 };
@@ -280,6 +283,7 @@ public sealed class MembershipTests
     }
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     public void Idle_FiftyNodes_SpeakLittleAndInSmallDatagrams()
     {
         var cluster = new SimulatedCluster(seed: 10);
@@ -349,6 +353,7 @@ public sealed class MembershipTests
     }
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     public void Chaos_OfCrashesCutsAndLoss_EndsInOneView()
     {
         for (int seed = 0; seed < TestSize.Of(10, 60); seed++)

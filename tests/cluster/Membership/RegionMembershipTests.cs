@@ -1,5 +1,6 @@
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Cluster.Gossip.Membership;
+using Marekvs.Testing;
 
 namespace Marekvs.Cluster.Tests.Membership;
 
@@ -40,6 +41,7 @@ public sealed class RegionMembershipTests
     }
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     public void LossOfALargeRegion_MarksNoNodeOfASmallOneDown()
     {
         _cluster.DownAfter = TimeSpan.FromMilliseconds(1500);

@@ -6,6 +6,7 @@ using Marekvs.Cluster.Gossip.AntiEntropy;
 using Marekvs.Cluster.Gossip.Ownership;
 using Marekvs.Cluster.Gossip.Wire;
 using Marekvs.Cluster.Tests.Reads;
+using Marekvs.Testing;
 
 namespace Marekvs.Cluster.Tests.Ownership;
 
@@ -21,6 +22,7 @@ public sealed class LastCopyTests
     private static readonly ushort Partition = KeyAddress.PartitionOf("s"u8);
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     public async Task Copy_WithARemovalTheOwnerLacks_IsKeptUntilThatIsTold()
     {
         await using var sites = new Sites();
@@ -48,6 +50,7 @@ public sealed class LastCopyTests
     }
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     public async Task Owner_WhoseDataAreTheSame_AsksForRemovals_WhenTheCopyGoes()
     {
         await using var sites = new Sites();
@@ -66,6 +69,7 @@ public sealed class LastCopyTests
     }
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     public async Task Owner_ThatHasAgreedWithACopy_ComparesAnew_WhenTheCopyGoes()
     {
         await using var sites = new Sites();

@@ -1,6 +1,7 @@
 using Marekvs.Cluster.Gossip.Transport;
 using Marekvs.Cluster.Gossip.Wire;
 using Marekvs.Cluster.Tests.Reads;
+using Marekvs.Testing;
 
 namespace Marekvs.Cluster.Tests.Transport;
 
@@ -10,6 +11,7 @@ public sealed class RepairInboxTests
     private readonly RepairInbox _inbox = new();
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     public async Task WhatWaits_IsTheLaneOfRepair_AndNothingElse()
     {
         await using var sites = new Sites();

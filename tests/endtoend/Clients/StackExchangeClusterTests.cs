@@ -8,7 +8,7 @@ namespace Marekvs.EndToEnd.Clients;
 
 /// <summary>StackExchange.Redis as a client of a cluster: it sends each command to the node that has the slot.</summary>
 [TestClass]
-[TestCategory(Tier.Integration)]
+[TestCategory(Tier.Extended)]
 public sealed class StackExchangeClusterTests
 {
     private const int Keys = 300;

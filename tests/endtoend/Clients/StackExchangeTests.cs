@@ -227,6 +227,7 @@ public sealed class StackExchangeTests
     }
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     public async Task Restart_TheLibraryReconnectsAndFindsItsData()
     {
         using var data = new TemporaryDirectory();

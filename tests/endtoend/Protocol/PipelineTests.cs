@@ -39,6 +39,7 @@ public sealed class PipelineTests
     }
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     public void MillionCommands_WrittenBeforeTheFirstReplyIsRead_RunOnce()
     {
         using RespClient client = Node.Connect();

@@ -15,6 +15,7 @@ public sealed class StoredDataTests
     private const string BeforeTheFlush = "2027-01-09T10:46:08.095Z";
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow("format1/rocksdb", "rocksdb")]
     [DataRow("format1/litedb", "litedb")]
     [DataRow("format1/memory", "memory")]
@@ -61,6 +62,7 @@ public sealed class StoredDataTests
     }
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow("format3/backup")]
     [DataRow("format3/types", "--until", BeforeTheFlush)]
     public async Task Backup_OfFormat3_IsRestored(string replies, params string[] options)

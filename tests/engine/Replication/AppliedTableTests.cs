@@ -47,6 +47,7 @@ public sealed class AppliedTableTests
     }
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     public void Claims_OnceEverythingIsBrought_AreTheCommonVector()
     {
         for (int seed = 1; seed <= 100; seed++)

@@ -108,6 +108,7 @@ public sealed class ConcurrentApplyTests
     }
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     public async Task ThreeStreamsAtOnce_BesideCheckpointsAndUnloading_AreAtomicOrderedAndCoverOnlyWhatIsVisible()
     {
         int rounds = TestSize.Of(2000, whenLong: 40_000);

@@ -57,6 +57,7 @@ public sealed class ConcurrentDeleteTests : IAsyncDisposable
     }
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow("ZCARD z", "ZCARD z", 0)]
     [DataRow("ZREMRANGEBYRANK z 0 -2", "ZCARD z", 0)]
     [DataRow("ZCARD z", "ZADD z 1 concurrent", 1)]
@@ -80,6 +81,7 @@ public sealed class ConcurrentDeleteTests : IAsyncDisposable
     }
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow("stream", true)]
     [DataRow("repair", false)]
     public async Task Delete_OnAPeerWithManyConcurrentElements_StaysWithinTheBudget(string way, bool crashes)
@@ -164,6 +166,7 @@ public sealed class ConcurrentDeleteTests : IAsyncDisposable
     }
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     public async Task BlindDelete_OfCountersUnderALongKeyName_StaysWithinTheBudget()
     {
         string key = new('x', 40_000);

@@ -127,6 +127,7 @@ public sealed class CounterTrimTests
     }
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow(1)]
     [DataRow(2)]
     [DataRow(3)]

@@ -163,6 +163,7 @@ public sealed class FlushSweepTests
 
     /// <summary>Each element is written once, so a node has those that it has received and no received flush had seen.</summary>
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow(1)]
     [DataRow(2)]
     [DataRow(3)]

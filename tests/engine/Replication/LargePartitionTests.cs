@@ -18,6 +18,7 @@ public sealed class LargePartitionTests
     private static readonly byte[] AllBuckets = [.. Enumerable.Repeat(byte.MaxValue, Limits.DigestBuckets / 8)];
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow("SET", 2000)]
     [DataRow("SET", 9000)]
     [DataRow("RPUSH", 9000)]

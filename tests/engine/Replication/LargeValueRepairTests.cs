@@ -43,6 +43,7 @@ public sealed class LargeValueRepairTests : IAsyncDisposable
     }
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow("EXISTS k")]
     [DataRow("EXPIRE k 1000")]
     [DataRow("SETRANGE k 3000000 patch")]
@@ -156,6 +157,7 @@ public sealed class LargeValueRepairTests : IAsyncDisposable
     }
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow(1, false)]
     [DataRow(Parts / 2, false)]
     [DataRow(Parts / 2, true)]

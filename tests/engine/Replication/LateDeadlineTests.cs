@@ -181,6 +181,7 @@ public sealed class LateDeadlineTests
     }
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow(false)]
     [DataRow(true)]
     public async Task Deadline_WithMoreNewerElementsThanMemory_RemovesTheOlderInSteps(bool restarts)

@@ -34,6 +34,7 @@ public sealed class MergedRecordTests
     }
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow("XADD s 9-1 f v", "DEL s", "XADD s 2-1 f v", "XINFO STREAM s")]
     [DataRow("XADD s 9-1 f v; XDEL s 9-1", "DEL s", "XADD s 2-1 f v; XDEL s 2-1", "XINFO STREAM s")]
     [DataRow("XADD s 1-1 f v; XSETID s 9-1", "DEL s", "XADD s 2-1 f v; XSETID s 3-1", "XINFO STREAM s")]

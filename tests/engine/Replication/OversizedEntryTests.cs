@@ -15,6 +15,7 @@ public sealed class OversizedEntryTests
     private static readonly string Large = new('x', 30_000);
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow("SET k# @", "SET k# new", "GET k#")]
     [DataRow("HSET k # @", "HSET k # new", "HGET k #")]
     [DataRow("HSET k# f @", "HSET k# f new", "HGET k# f")]

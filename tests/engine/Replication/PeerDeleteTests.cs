@@ -11,6 +11,7 @@ public sealed class PeerDeleteTests
 
     /// <summary>Visiting an element allocates a copy of it, so the bytes show whether the join has visited all.</summary>
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow("EXISTS k", "EXISTS k", 0)]
     [DataRow("HSET k before v", "EXISTS k", 1)]
     [DataRow("EXISTS k", "HSET k meanwhile v f7 w", 2)]

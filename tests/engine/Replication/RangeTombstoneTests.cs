@@ -140,6 +140,7 @@ public sealed class RangeTombstoneTests
     }
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow(1, true)]
     [DataRow(2, true)]
     [DataRow(3, false)]

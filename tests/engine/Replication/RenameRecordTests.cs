@@ -87,6 +87,7 @@ public sealed class RenameRecordTests
     }
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow(1)]
     [DataRow(2)]
     [DataRow(3)]

@@ -103,6 +103,7 @@ public sealed class RepeatedKeyTests
     }
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow(false)]
     [DataRow(true)]
     public async Task CounterResets_WhoseRowsExceedTheHeap_AreSliced(bool isInTransaction)

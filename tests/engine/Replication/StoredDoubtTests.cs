@@ -33,6 +33,7 @@ public sealed class StoredDoubtTests : IAsyncDisposable
     public ValueTask DisposeAsync() => _sites.DisposeAsync();
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow(Create, Add, "ZRANGE k# 0 -1", "*1\r\n$3\r\nnew\r\n", false)]
     [DataRow(Create, Add, "ZRANGE k# 0 -1", "*1\r\n$3\r\nnew\r\n", true)]
     [DataRow("INCRBY k# 10;PEXPIRE k# 1000", "INCR k#", "GET k#", "$1\r\n1\r\n", false)]

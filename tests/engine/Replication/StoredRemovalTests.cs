@@ -67,6 +67,7 @@ public sealed class StoredRemovalTests : IAsyncDisposable
     }
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     public async Task TrimmedStream_IsNotLoadedWithAllItsTombstones()
     {
         await AcknowledgeAsync(streams: 1);

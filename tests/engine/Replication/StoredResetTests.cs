@@ -108,6 +108,7 @@ public sealed class StoredResetTests : IAsyncDisposable
     }
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow("DEL", "")]
     [DataRow("ZREM", "")]
     [DataRow("ZADD", "1")]

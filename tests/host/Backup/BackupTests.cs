@@ -13,6 +13,7 @@ public sealed class BackupTests
     private static readonly string[] Modules = ["keys", "strings", "lists"];
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow("rocksdb")]
     [DataRow("litedb")]
     [DataRow("memory")]

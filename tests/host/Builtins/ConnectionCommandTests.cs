@@ -18,6 +18,7 @@ public sealed class ConnectionCommandTests
     private const string NoAuth = "-NOAUTH Authentication required.\r\n";
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow("ping", "+PONG\r\n")]
     [DataRow("ping x", "$1\r\nx\r\n")]
     [DataRow("ping a b", "-ERR wrong number of arguments for 'ping' command\r\n")]

@@ -147,6 +147,7 @@ public sealed class ClusterCommandTests
     }
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     public async Task Three_Nodes_ShareTheSlots()
     {
         await using TestNode first = await StartAsync(1);
@@ -172,6 +173,7 @@ public sealed class ClusterCommandTests
     }
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     public async Task Duplicate_Number_TheYoungerRefusesAndSaysWhy()
     {
         await using TestNode first = await StartAsync(7);

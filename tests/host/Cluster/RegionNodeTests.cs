@@ -10,6 +10,7 @@ namespace Marekvs.Host.Tests.Cluster;
 public sealed class RegionNodeTests
 {
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     public async Task OtherRegion_IsHiddenFromClients_AndGetsACompressedStream()
     {
         const int ValueBytes = 2_000_000;

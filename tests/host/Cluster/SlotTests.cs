@@ -9,6 +9,7 @@ namespace Marekvs.Host.Tests.Cluster;
 public sealed class SlotTests
 {
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow(false)]
     [DataRow(true)]
     public async Task Slots_InSeveralDatabases_AreCountedAndFlushed(bool isOnDisk)

@@ -132,6 +132,7 @@ public sealed class BufferSpillTests : IAsyncDisposable
     }
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow(false, false)]
     [DataRow(false, true)]
     [DataRow(true, false)]

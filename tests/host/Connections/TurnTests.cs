@@ -61,6 +61,7 @@ public sealed class TurnTests
 
     /// <summary>The continuation on the thread pool can finish before the socket thread awaits it.</summary>
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     public async Task LongCall_NeverRunsOnTheSocketsThread()
     {
         await using NodeRunner node = new();

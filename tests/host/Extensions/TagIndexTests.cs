@@ -45,6 +45,7 @@ public sealed class TagIndexTests
     }
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow("rocksdb")]
     [DataRow("litedb")]
     public async Task Index_IsBuiltForExistingKeys_AndKeptInTheStore(string storage)
@@ -66,6 +67,7 @@ public sealed class TagIndexTests
     }
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     public async Task ShardedCluster_AnswersForAllKeys_OnEveryNode()
     {
         (string, string)[] sharded = [("MAREKVS_PARTIAL", "true"), ("MAREKVS_REPLICAS", "1"), ("MAREKVS_DROP_SECONDS", "1"), ("MAREKVS_MODULES", "strings,keys,hashes,tags")];

@@ -150,6 +150,7 @@ public sealed class FollowingTests : IDisposable
     }
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     public async Task Master_ThatCopiesAnotherNodeOfTheCluster_IsRefused()
     {
         await using TestNode first = await GossipNode.ServeAsync(1);
@@ -270,6 +271,7 @@ public sealed class FollowingTests : IDisposable
     }
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     public async Task ReplicaOf_AtOneNode_HoldsForItsCluster()
     {
         await using TestNode first = await GossipNode.ServeAsync(1);

@@ -85,6 +85,7 @@ public sealed class FeatureTests
     }
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     public async Task Nodes_WithDifferentFeatures_FormACluster()
     {
         await using TestNode full = await GossipNode.ServeAsync(1);

@@ -81,6 +81,7 @@ public sealed class PsyncTests
     }
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     public async Task Wait_CountsAReplicaOnceItAcknowledges_AndReportsNameIt()
     {
         await using TestNode node = await TestNode.StartAsync(Families);
@@ -147,6 +148,7 @@ public sealed class PsyncTests
     }
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     public async Task OtherNodes_TheirMessagesArrive_AndWaitCountsTheReplicaForWhatRanThere()
     {
         await using TestNode first = await GossipNode.ServeAsync(1);

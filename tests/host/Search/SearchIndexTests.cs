@@ -154,6 +154,7 @@ public sealed class SearchIndexTests : IAsyncDisposable
     }
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     public async Task TemporaryIndex_IsDropped_WithItsDocuments()
     {
         _client.Do("HSET p:1 t x", "HSET other t x", "FT.CREATE i PREFIX 1 p: TEMPORARY 1 SCHEMA t TAG");

@@ -69,6 +69,7 @@ public sealed class SearchModelTests
     }
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     public async Task OtherRegion_GetsTheDefinition_AndIndexesWhatArrives()
     {
         await using TestNode eu = await GossipNode.ServeAsync(1, ("MAREKVS_REGION", "eu"), Modules);

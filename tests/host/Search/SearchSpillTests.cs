@@ -10,6 +10,7 @@ public sealed class SearchSpillTests
     private const int Documents = 3000;
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     public async Task Queries_WithASmallBudget_MatchThoseWithALargeOne()
     {
         await using TestNode node = await SearchClient.StartAsync();

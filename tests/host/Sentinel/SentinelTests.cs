@@ -41,6 +41,7 @@ public sealed class SentinelTests
     }
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     public async Task DrainedNode_NamesItsNeighbour_AndBothPublishTheSwitch()
     {
         await using TestNode first = await GossipNode.ServeAsync(1, WithSentinel);

@@ -9,6 +9,7 @@ namespace Marekvs.Host.Tests.Tls;
 public sealed class ClusterTlsTests
 {
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     public async Task Cluster_GoesOverOneNodeAfterTheOther()
     {
         using var authority = new TestAuthority();

@@ -12,6 +12,7 @@ public sealed class TrackingTests
     private const string Null = ">2\r\n$10\r\ninvalidate\r\n_\r\n";
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     public async Task Set_ByTheReaderItself_IsToldAfterTheReply()
     {
         await using TestNode node = await AclNode.StartAsync();

@@ -26,6 +26,7 @@ public sealed class LargeArrayTests : ArrayCommandTests
     }
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     public async Task Commands_AtRandom_AnswerAsInMemory()
     {
         await using KeyspaceRunner small = OpenSmall();

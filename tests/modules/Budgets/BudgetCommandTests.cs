@@ -218,6 +218,7 @@ public sealed class BudgetCommandTests : IAsyncDisposable
     }
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     public async Task OpenTokens_AreLimited_SurviveARestartOnDisk_AndLeaveNothingBehind()
     {
         Expect("+OK", "BG.CREATE many 1000000 TTL 60000");

@@ -171,6 +171,7 @@ public sealed class JsonCommandTests : CommandTests
     }
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     public void Limits_AreReported()
     {
         Given($"JSON.SET k $ {new string('[', 128)}{new string(']', 128)}");

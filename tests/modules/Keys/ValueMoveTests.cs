@@ -129,6 +129,7 @@ public sealed class ValueMoveTests
     }
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     public async Task RandomCommands_WithRollbacksAndCrashes_MatchCopying()
     {
         for (int seed = 1; seed <= TestSize.Of(2, whenLong: 20); seed++)

@@ -27,6 +27,7 @@ public sealed class ColdScriptTests : IAsyncDisposable
 
     /// <summary>Else it would try its luck until it draws keys that are in memory.</summary>
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow("math.random(5000)")]
     [DataRow("redis.call('SRANDMEMBER', 'some')")]
     [DataRow("redis.call('SPOP', 'some')")]
@@ -55,6 +56,7 @@ public sealed class ColdScriptTests : IAsyncDisposable
 
     /// <summary>As when its keys are named after the time, or after what other clients change meanwhile.</summary>
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow("'INCR', name", "'GET', name")]
     [DataRow("'HINCRBY', 'large', name, 1", "'HGET', 'large', name")]
     public async Task Script_ThatNeedsOtherDataInEachRun_Ends(string write, string read)

@@ -7,6 +7,7 @@ namespace Marekvs.Modules.Tests.Sets;
 public sealed class RepeatedOperandTests
 {
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow("SUNIONSTORE result")]
     [DataRow("SINTERSTORE result")]
     [DataRow("ZUNIONSTORE result 3")]

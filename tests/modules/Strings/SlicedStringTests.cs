@@ -20,6 +20,7 @@ public sealed class SlicedStringTests
     ];
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow("COPY a b REPLACE; COPY sparse b REPLACE; COPY a c DB 1")]
     [DataRow("MOVE a 1; MOVE sparse 1")]
     [DataRow("BITOP AND b a sparse; BITOP OR c medium sparse counter none; BITOP NOT a a")]

@@ -17,6 +17,7 @@ public sealed class LabelQueryTests : IAsyncDisposable
     public ValueTask DisposeAsync() => _node.DisposeAsync();
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow("TS.QUERYINDEX kind=heat", "[a, b, c]")]
     [DataRow("TS.QUERYINDEX kind=(heat,light) room=hall", "[a, d]")]
     [DataRow("TS.QUERYINDEX kind=heat room!=hall", "[b, c]")]

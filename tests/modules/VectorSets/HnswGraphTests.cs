@@ -1,4 +1,5 @@
 using Marekvs.Hnsw;
+using Marekvs.Testing;
 
 namespace Marekvs.Modules.Tests.VectorSets;
 
@@ -44,6 +45,7 @@ public sealed class HnswGraphTests
     }
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow(VectorType.Float32, VectorMetric.L2)]
     [DataRow(VectorType.Float32, VectorMetric.InnerProduct)]
     [DataRow(VectorType.ScaledInt8, VectorMetric.Cosine)]

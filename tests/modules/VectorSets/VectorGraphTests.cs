@@ -17,6 +17,7 @@ public sealed class VectorGraphTests
     private readonly Random _random = new(1);
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow(false)]
     [DataRow(true)]
     public async Task RandomWrites_ThroughCrashes_AreFoundAtOnce_InTheSameGraph(bool isSmall)

@@ -38,6 +38,7 @@ public sealed class ZsetRowTests
     }
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow(1, 4096)]
     [DataRow(2, 4096)]
     [DataRow(3, 20)]

@@ -14,6 +14,7 @@ public sealed class BudgetSimulationTests
 
     /// <summary>The search begins at a seed that is known to find the fault, to save time.</summary>
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow(BudgetFault.NoSync, 1)]
     [DataRow(BudgetFault.ReachableMembersOnly, 5)]
     [DataRow(BudgetFault.KeptRunHistory, 1)]

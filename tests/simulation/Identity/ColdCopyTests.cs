@@ -32,6 +32,7 @@ public sealed class ColdCopyTests
     }
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DynamicData(nameof(Variants))]
     public void Copy_ThatIsStoppedBeforeItMeetsAPeer_LosesNothingThatPeersHave(int nodes, int seed)
     {

@@ -39,6 +39,7 @@ public sealed class CopyChangeTests
         select (of.Fill, change, filler, crashes, isCold));
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DynamicData(nameof(Rows))]
     public void Change_ReachesTheOwners_ThoughNoJournalIsKept(string fill, string change, int filler, bool crashes, bool isCold)
     {

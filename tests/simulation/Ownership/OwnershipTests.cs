@@ -32,16 +32,19 @@ public sealed class OwnershipTests
 
     /// <summary>A replica refuses a rename, and its writer's journal has moved on when the stream begins again.</summary>
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     public void RefusedRename_WithinALargerGap_LosesNoOtherWrite() => Assert.IsNull(MovingRun.Run(83, watched: null, renames: true).Fault);
 
     /// <summary>One seed in 250 spreads its keys over all partitions, which the default range does not reach.</summary>
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     public void Seed_WithAllPartitions_LosesNothing() => Assert.IsNull(MovingRun.Run(250).Fault);
 
     [TestMethod]
     public void RetriedFetch_DoesNotReadTheStoreOnTheProtocolThread() => Assert.IsNull(MovingRun.Run(StoreGuard.KeyLeavesDuringFetch).Fault);
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     public void Seed_RunTwice_HasTheSameHistory() =>
         CollectionAssert.AreEqual(MovingRun.Run(7).History.ToArray(), MovingRun.Run(7).History.ToArray());
 
@@ -153,6 +156,7 @@ public sealed class OwnershipTests
     }
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow(Keeping.Part)]
     [DataRow(Keeping.AllWhileFew)]
     public void Nodes_ThatKeptEverything_GoOverOneByOne_AndKeepItUntilTheLastHas(Keeping keeps)

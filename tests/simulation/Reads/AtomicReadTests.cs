@@ -35,6 +35,7 @@ public sealed class AtomicReadTests
     public void WithoutValidation_ReadsAreFractured() => Assert.StartsWith("fractured", Run(seed: 6, nameof(ReadFault.SkipValidation)));
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     public void Repair_OfBusyPartitions_FracturesReadsOnlyIfItOvertakesTheStreams()
     {
         int seed = Enumerable.Range(0, 20).Select(static i => 20 + (30 * i)).FirstOrDefault(

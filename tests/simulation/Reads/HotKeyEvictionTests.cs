@@ -4,6 +4,7 @@ using Marekvs.Cluster.Gossip.Reads;
 using Marekvs.Cluster.Gossip.Wire;
 using Marekvs.Simulation.Tests.Ownership;
 using Marekvs.Storage.Engine;
+using Marekvs.Testing;
 
 namespace Marekvs.Simulation.Tests.Reads;
 
@@ -17,6 +18,7 @@ public sealed class HotKeyEvictionTests
     private static readonly string Value = new('v', KeyBytes - 64);
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow("allkeys-lru", "at a replica")]
     [DataRow("allkeys-lfu", "at a replica")]
     [DataRow("allkeys-lru", "from a cache")]

@@ -1,4 +1,5 @@
 using Marekvs.Cluster.Gossip.Wire;
+using Marekvs.Testing;
 
 namespace Marekvs.Simulation.Tests.Scenarios;
 
@@ -22,6 +23,7 @@ public sealed class ExtendedDeadlineTests
     ];
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow(Delivery.Stream, false, false)]
     [DataRow(Delivery.Stream, true, false)]
     [DataRow(Delivery.Stream, false, true)]

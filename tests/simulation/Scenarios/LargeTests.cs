@@ -41,6 +41,7 @@ public sealed class LargeTests
 
     /// <summary>A list that is pushed to and cut to a hundred, again and again, by two.</summary>
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow(Delivery.Stream)]
     [DataRow(Delivery.Exchange)]
     [DataRow(Delivery.Unreliable)]

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Marekvs.Testing;
 
 namespace Marekvs.Simulation.Tests.Scenarios;
 
@@ -13,6 +14,7 @@ public sealed class SketchAccuracyTests
 
     /// <summary>A sub-filter that the sides have filled n times has the error rate (1 - e^(-0.725 n))^8: 11.8% for 2, and 38.1% for 3.</summary>
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow("BF.RESERVE K 0.01 6000 NONSCALING", 6000, 0.012, 0.012)]
     [DataRow("BF.RESERVE K 0.01 6000", 6000, 0.01, 0.01)]
     [DataRow("BF.RESERVE K 0.01 3000", 6000, 0.01, 0.13)]

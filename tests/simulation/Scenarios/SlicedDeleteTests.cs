@@ -1,6 +1,7 @@
 using Marekvs.Simulation.Tests.Ownership;
 using Marekvs.Simulation.Tests.Reads;
 using Marekvs.Storage.Engine;
+using Marekvs.Testing;
 
 namespace Marekvs.Simulation.Tests.Scenarios;
 
@@ -36,6 +37,7 @@ public sealed class SlicedDeleteTests
     }
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow("SET z new", false)]
     [DataRow("SET z new", true)]
     [DataRow("MSET % z new", true)]
@@ -59,6 +61,7 @@ public sealed class SlicedDeleteTests
 
     /// <summary>The node that is cut off keeps the others from reaping the key.</summary>
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow(false)]
     [DataRow(true)]
     public void Write_ToAnExpiredKey_ResetsEveryCounterInSteps(bool isProlongedUnheard)
@@ -138,6 +141,7 @@ public sealed class SlicedDeleteTests
 
     /// <summary>A node that is down keeps the resets from becoming stable. The command outlasts its lease.</summary>
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow("DEL K", true)]
     [DataRow("RENAME K other", false)]
     public void Delete_AtANodeThatOnlyCachesTheKey_KeepsFewTombstones(string command, bool isNodeDown)

@@ -1,6 +1,7 @@
 using Marekvs.Abstractions;
 using Marekvs.Simulation.Tests.Ownership;
 using Marekvs.Simulation.Tests.Reads;
+using Marekvs.Testing;
 
 namespace Marekvs.Simulation.Tests.Scenarios;
 
@@ -39,6 +40,7 @@ public sealed class SlicedRenameTests
     }
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow(true, false)]
     [DataRow(false, true)]
     [DataRow(false, false)]
