@@ -11,18 +11,24 @@ public sealed class SuiteTests
 {
     [TestMethod]
     [DataRow("type/string")]
+    [DataRow("type/hash")]
+    [DataRow("keyspace")]
+    public Task CoreUnit_QuickTests_PassButForTheList(string unit) => AssertPassesAsync(unit);
+
+    [TestMethod]
+    [TestCategory(Tier.Extended)]
     [DataRow("type/incr")]
     [DataRow("type/set")]
-    [DataRow("type/hash")]
     [DataRow("hyperloglog")]
     [DataRow("bitops")]
     [DataRow("bitfield")]
     [DataRow("geo")]
-    [DataRow("keyspace")]
     [DataRow("auth")]
     [DataRow("functions")]
     [DataRow("scripting")]
-    public async Task Unit_QuickTests_PassButForTheList(string unit)
+    public Task OtherUnit_QuickTests_PassButForTheList(string unit) => AssertPassesAsync(unit);
+
+    private static async Task AssertPassesAsync(string unit)
     {
         UnitResult result = await UnitResult.RunAsync(new UnitOptions(unit) { IsQuick = true });
 

@@ -34,7 +34,7 @@ public sealed class BoundedLedgerTests : IAsyncDisposable
     public ValueTask DisposeAsync() => _runner.DisposeAsync();
 
     [TestMethod]
-    [TestCategory(Tier.Integration)]
+    [TestCategory(Tier.Extended)]
     [DataRow("k")]
     [DataRow("{k}")]
     public async Task Sums_OfUnlistedKeys_FollowWritesAndDeletes(string prefix)
@@ -55,7 +55,7 @@ public sealed class BoundedLedgerTests : IAsyncDisposable
     }
 
     [TestMethod]
-    [TestCategory(Tier.Integration)]
+    [TestCategory(Tier.Extended)]
     public async Task Sums_OfUnlistedCollections_LeaveNothingBehind()
     {
         const int Hashes = 2 * Limits.LedgerColdRowsMin;

@@ -15,7 +15,7 @@ public sealed class KeyspaceModelTests
 {
     private const int KeyNames = 60;
 
-    private static readonly int Steps = TestSize.Of(750, 3000, whenLong: 3000);
+    private static readonly int Steps = TestSize.Of(750, 1500, whenLong: 3000);
 
     [TestMethod]
     [DataRow(1, 1 << 30, 4096)]

@@ -13,7 +13,4 @@ public static class TestSize
         Tier.Integration => integration,
         _ => whenLong,
     };
-
-    /// <summary>Every seventh row of a large cross product, or all of them in the long tier. No factor of the product should be a multiple of seven.</summary>
-    public static IEnumerable<T> Sample<T>(IEnumerable<T> rows) => rows.Where(static (_, index) => index % Of(7, whenLong: 1) == 0);
 }

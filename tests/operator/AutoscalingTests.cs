@@ -10,7 +10,7 @@ public sealed class AutoscalingTests : ModelTest
     private static readonly AutoscalingSpec Targets = new(6, MemoryPercent: 50, DiskPercent: 50, CommandsPerSecond: 1000, PeriodSeconds: 10);
 
     [TestMethod]
-    [TestCategory(Tier.Integration)]
+    [TestCategory(Tier.Extended)]
     [DataRow("memory")]
     [DataRow("disk")]
     [DataRow("rate")]

@@ -5,7 +5,7 @@ namespace Marekvs.Simulation.Tests;
 
 /// <summary>Chaos runs with a subscriber on every node, which often fails. Whenever a node ends, its derived rows must match its keys.</summary>
 [TestClass]
-[TestCategory(Tier.Integration)]
+[TestCategory(Tier.Extended)]
 public sealed class ChangeFeedTests
 {
     private static readonly int SeedCount = TestSize.Of(1, whenLong: 12);

@@ -14,7 +14,6 @@ public sealed class PowerTests
 
     [TestMethod]
     [TestCategory(Tier.Integration)]
-    [DataRow(nameof(ReplicationFault.SkipClosedStamp), 1)]
     [DataRow(nameof(ReplicationFault.SkipEntry), 2)]
     [DataRow(nameof(ReplicationFault.JoinWithoutContext), 1)]
     [DataRow(nameof(ReplicationFault.ForwardForeign), 2)]
@@ -24,6 +23,11 @@ public sealed class PowerTests
     [DataRow(nameof(ReplicationFault.AdoptClears), 3)]
     public void Replication_PlantedFault_IsFound(string fault, int firstSeed) =>
         AssertFound(firstSeed, seed => SimulationOptions.From(seed) with { Faults = Enum.Parse<ReplicationFault>(fault) });
+
+    [TestMethod]
+    [TestCategory(Tier.Extended)]
+    public void ClosedStamp_Skipped_IsFound() =>
+        AssertFound(firstSeed: 1, seed => SimulationOptions.From(seed) with { Faults = ReplicationFault.SkipClosedStamp });
 
     [TestMethod]
     [TestCategory(Tier.Integration)]

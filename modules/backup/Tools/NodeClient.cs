@@ -13,7 +13,7 @@ namespace Marekvs.Modules.Backup.Tools;
 /// <summary>A failure that may pass within seconds.</summary>
 internal sealed class TransientException(string message) : IOException(message);
 
-/// <summary>A blocking connection to a node, Every failure is an <see cref="IOException"/> that names the node.</summary>
+/// <summary>A blocking connection to a node. Every failure is an <see cref="IOException"/> that names the node.</summary>
 internal sealed class NodeClient : IDisposable
 {
     private static readonly TimeSpan ConnectWithin = TimeSpan.FromSeconds(10);

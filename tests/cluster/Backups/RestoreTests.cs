@@ -104,6 +104,7 @@ public sealed class RestoreTests : IDisposable
     }
 
     [TestMethod]
+    [TestCategory(Tier.Extended)]
     [Timeout(300_000)]
     public async Task Archive_ThatIsUnreachable_IsReported_AndCatchesUpAfterACrash()
     {

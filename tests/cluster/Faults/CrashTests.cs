@@ -49,6 +49,7 @@ public sealed class CrashTests
 
     /// <summary>What only the lost disk held is lost with it, so the node is stopped in order first.</summary>
     [TestMethod]
+    [TestCategory(Tier.Extended)]
     [Timeout(180_000)]
     public Task DiskWipedAndReplaced_NodeGetsAllFromTheOthers() => FaultRun.OnLoopbackAsync(async cluster =>
     {

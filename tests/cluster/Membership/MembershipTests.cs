@@ -38,7 +38,7 @@ public sealed class MembershipTests
     }
 
     [TestMethod]
-    [TestCategory(Tier.Integration)]
+    [TestCategory(Tier.Extended)]
     [DataRow(3)]
     [DataRow(10)]
     [DataRow(50)]
@@ -161,7 +161,7 @@ public sealed class MembershipTests
     }
 
     [TestMethod]
-    [TestCategory(Tier.Integration)]
+    [TestCategory(Tier.Extended)]
     public void Loss_OfAThird_TakesNobodyForDown()
     {
         var cluster = new SimulatedCluster(seed: 6) { Loss = 0.3, Doubling = 0.1, DelayMax = 300 };
@@ -283,7 +283,7 @@ public sealed class MembershipTests
     }
 
     [TestMethod]
-    [TestCategory(Tier.Integration)]
+    [TestCategory(Tier.Extended)]
     public void Idle_FiftyNodes_SpeakLittleAndInSmallDatagrams()
     {
         var cluster = new SimulatedCluster(seed: 10);

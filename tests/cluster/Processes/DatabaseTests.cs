@@ -6,7 +6,7 @@ namespace Marekvs.Cluster.Tests.Processes;
 /// <summary>Real nodes have the same databases, and a command that another node runs runs there in its
 /// client's.</summary>
 [TestClass]
-[TestCategory(Tier.Integration)]
+[TestCategory(Tier.Extended)]
 public sealed class DatabaseTests
 {
     private const int Rounds = 40;

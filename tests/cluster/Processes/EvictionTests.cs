@@ -6,7 +6,7 @@ namespace Marekvs.Cluster.Tests.Processes;
 
 /// <summary>Real nodes keep their data within its bound together.</summary>
 [TestClass]
-[TestCategory(Tier.Integration)]
+[TestCategory(Tier.Extended)]
 public sealed class EvictionTests
 {
     private const int KeyBytes = 1024;

@@ -5,7 +5,7 @@ namespace Marekvs.Cluster.Tests.Processes;
 
 /// <summary>Two real nodes with <c>cluster.consistency=local</c>, each of which owns half of the keys.</summary>
 [TestClass]
-[TestCategory(Tier.Integration)]
+[TestCategory(Tier.Extended)]
 public sealed class LocalConsistencyTests
 {
     private const string Script = "return redis.call('INCR', KEYS[1]) + redis.call('HINCRBY', KEYS[2], 'f', 1)";

@@ -9,7 +9,7 @@ namespace Marekvs.Cluster.Tests.Processes;
 
 /// <summary>Five real nodes with three copies of every partition: each serves every key.</summary>
 [TestClass]
-[TestCategory(Tier.Integration)]
+[TestCategory(Tier.Extended)]
 public sealed class ReadThroughTests
 {
     private const int Nodes = 5;

@@ -7,7 +7,7 @@ namespace Marekvs.Cluster.Tests.Processes;
 
 /// <summary>Budgets, time series and sketches on real nodes in two regions.</summary>
 [TestClass]
-[TestCategory(Tier.Integration)]
+[TestCategory(Tier.Extended)]
 public sealed class RegionTypesTests
 {
     private const int Adds = 100;

@@ -79,7 +79,7 @@ public sealed class ReplicationTests
     }
 
     [TestMethod]
-    [TestCategory(Tier.Integration)]
+    [TestCategory(Tier.Extended)]
     [Timeout(180_000)]
     public async Task Join_OfANewNode_ServesOnlyWithAllData()
     {

@@ -6,7 +6,7 @@ namespace Marekvs.Cluster.Tests.Processes;
 
 /// <summary>Real processes: what becomes of routed commands when nodes die.</summary>
 [TestClass]
-[TestCategory(Tier.Integration)]
+[TestCategory(Tier.Extended)]
 [DoNotParallelize]
 public sealed class RoutingFailureTests
 {

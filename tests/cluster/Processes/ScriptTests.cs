@@ -53,6 +53,7 @@ public sealed class ScriptTests
 
     /// <summary>The script is resumed by the thread that has read its key, and has to move on from there.</summary>
     [TestMethod]
+    [TestCategory(Tier.Extended)]
     [Timeout(120_000)]
     public async Task SlowScript_ForwardedToANodeThatHasItsKeyOnDisk_Completes()
     {

@@ -5,7 +5,7 @@ namespace Marekvs.Cluster.Tests.Processes;
 
 /// <summary>Real processes: nodes that are one step apart in a rotation of the secret stay one cluster.</summary>
 [TestClass]
-[TestCategory(Tier.Integration)]
+[TestCategory(Tier.Extended)]
 [DoNotParallelize]
 public sealed class SecretRotationTests
 {

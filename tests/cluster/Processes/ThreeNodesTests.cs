@@ -6,7 +6,7 @@ namespace Marekvs.Cluster.Tests.Processes;
 
 /// <summary>Real processes on loopback: who sees whom when nodes come, go and come back.</summary>
 [TestClass]
-[TestCategory(Tier.Integration)]
+[TestCategory(Tier.Extended)]
 public sealed class ThreeNodesTests
 {
     [TestMethod]
@@ -31,7 +31,6 @@ public sealed class ThreeNodesTests
     }
 
     [TestMethod]
-    [TestCategory(Tier.Extended)]
     [Timeout(120_000)]
     public async Task Stop_InOrder_IsTakenForLeftAtOnce_AndAFourthNodeJoins()
     {
@@ -49,7 +48,6 @@ public sealed class ThreeNodesTests
 
     /// <summary>The seed itself may be the one that comes back: what it remembers leads it to the others.</summary>
     [TestMethod]
-    [TestCategory(Tier.Extended)]
     [Timeout(120_000)]
     public async Task Seed_KilledAndRestarted_FindsTheOthersByMemory()
     {

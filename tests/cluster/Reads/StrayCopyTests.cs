@@ -6,7 +6,7 @@ namespace Marekvs.Cluster.Tests.Reads;
 
 /// <summary>What a hand-over leaves of keys in use goes later, and holds nobody up meanwhile.</summary>
 [TestClass]
-[TestCategory(Tier.Integration)]
+[TestCategory(Tier.Extended)]
 public sealed class StrayCopyTests
 {
     private const int Keys = 1000;

@@ -7,7 +7,7 @@ namespace Marekvs.EndToEnd.Clients;
 
 /// <summary>NRedisStack and node-redis with filters and sketches, on four nodes that each hold half of the data.</summary>
 [TestClass]
-[TestCategory(Tier.Integration)]
+[TestCategory(Tier.Extended)]
 public sealed class ProbabilisticLibraryTests
 {
     private static readonly Lazy<Task<ProcessCluster>> s_cluster = new(StartShardedAsync);

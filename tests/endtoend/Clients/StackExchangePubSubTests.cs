@@ -78,6 +78,7 @@ public sealed class StackExchangePubSubTests
     }
 
     [TestMethod]
+    [TestCategory(Tier.Extended)]
     public async Task Restart_TheLibrarySubscribesAgain()
     {
         using var data = new TemporaryDirectory();

@@ -189,7 +189,7 @@ public sealed class StackExchangeTests
     }
 
     [TestMethod]
-    [TestCategory(Tier.Integration)]
+    [TestCategory(Tier.Extended)]
     [DataRow("rocksdb")]
     [DataRow("litedb")]
     public async Task LargeValue_HundredMegabytes_IsKeptWhole(string storage)
@@ -210,6 +210,7 @@ public sealed class StackExchangeTests
     }
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
     [DataRow(RedisProtocol.Resp2)]
     [DataRow(RedisProtocol.Resp3)]
     public async Task Password_RightAndWrong(RedisProtocol protocol)

@@ -9,7 +9,7 @@ namespace Marekvs.EndToEnd.Clients;
 
 /// <summary>Real tools on the standalone port of a sharded cluster, with TLS and a password.</summary>
 [TestClass]
-[TestCategory(Tier.Integration)]
+[TestCategory(Tier.Extended)]
 public sealed class StandalonePortTests
 {
     private const int Keys = 100;

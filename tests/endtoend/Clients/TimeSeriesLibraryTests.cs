@@ -9,7 +9,7 @@ using StackExchange.Redis;
 namespace Marekvs.EndToEnd.Clients;
 
 [TestClass]
-[TestCategory(Tier.Integration)]
+[TestCategory(Tier.Extended)]
 public sealed class TimeSeriesLibraryTests
 {
     [TestMethod]

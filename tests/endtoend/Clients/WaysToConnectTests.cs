@@ -8,7 +8,7 @@ namespace Marekvs.EndToEnd.Clients;
 
 /// <summary>Real clients over TLS, over Unix sockets and through Sentinel.</summary>
 [TestClass]
-[TestCategory(Tier.Integration)]
+[TestCategory(Tier.Extended)]
 public sealed class WaysToConnectTests
 {
     private const string Patient = "connectTimeout=60000,syncTimeout=60000,asyncTimeout=60000";

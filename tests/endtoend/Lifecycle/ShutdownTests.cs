@@ -14,6 +14,7 @@ public sealed class ShutdownTests
     private const int ValueBytes = 200;
 
     [TestMethod]
+    [TestCategory(Tier.Extended)]
     [DataRow("rocksdb")]
     [DataRow("litedb")]
     public async Task Sigterm_WhenIdle_ExitsWithZeroAndKeepsEverything(string storage)

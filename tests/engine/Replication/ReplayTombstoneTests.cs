@@ -9,7 +9,7 @@ public sealed class ReplayTombstoneTests
     private const int Calls = 12_000;
 
     [TestMethod]
-    [TestCategory(Tier.Integration)]
+    [TestCategory(Tier.Extended)]
     [DataRow("INCR k#;DEL k#", 1)]
     [DataRow("HINCRBY k# f 1;DEL k#", 1)]
     [DataRow("HSET k# f 1;EXPIRE k# 100;HDEL k# f", 1)]

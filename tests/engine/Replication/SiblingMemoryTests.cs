@@ -54,7 +54,7 @@ public sealed class SiblingMemoryTests
 
     /// <summary>Neither the collection's average size nor the first elements loaded indicate that large ones exist.</summary>
     [TestMethod]
-    [TestCategory(Tier.Integration)]
+    [TestCategory(Tier.Extended)]
     [DataRow("HSET", " 2", 0, "EXPIRE k 1000")]
     [DataRow("HDEL", "", 520 + Fields, "PERSIST k")]
     public async Task Write_ToThemAmongSmallElements_StaysNearTheBudget(string command, string value, int reply, string lifetime)

@@ -70,7 +70,7 @@ public sealed class StoredResetTests : IAsyncDisposable
     }
 
     [TestMethod]
-    [TestCategory(Tier.Integration)]
+    [TestCategory(Tier.Extended)]
     public async Task Delete_OfManySmallKeys_UnloadsThem()
     {
         await FillAsync(number => $"INCRBY {number} 10");

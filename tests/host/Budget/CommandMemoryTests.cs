@@ -42,11 +42,11 @@ public sealed class CommandMemoryTests
 
     private static readonly Dictionary<Dataset, TemporaryDirectory> Filled = [];
 
-    public static IEnumerable<(string Section, string Dataset)> Sections => TestSize.Sample(
+    public static IEnumerable<(string Section, string Dataset)> Sections =>
         from section in CaseFile.Sections
         from data in Dataset.All
         where section.Options.Contains(data.Name) || TestSize.Of(false, whenLong: section.Options.Contains($"({data.Name})"))
-        select (section.Name, data.Name));
+        select (section.Name, data.Name);
 
     [ClassCleanup]
     public static void DeleteData() => Filled.Values.ToList().ForEach(directory => directory.Dispose());
@@ -68,7 +68,7 @@ public sealed class CommandMemoryTests
     }
 
     [TestMethod]
-    [TestCategory(Tier.Integration)]
+    [TestCategory(Tier.Extended)]
     [DynamicData(nameof(Sections))]
     public Task Commands_OnDataBeyondTheBudget_ReplyWithinTheBound(string section, string dataset) => CheckAsync(
         CaseFile.Sections.Single(one => one.Name == section), Dataset.All.Single(data => data.Name == dataset), offends: false);
@@ -76,7 +76,7 @@ public sealed class CommandMemoryTests
     /// <summary>The first holds what it reads in a list of its own. The second reads nothing and leaves one small key, so only its
     /// undo steps and its journal entry are large. SWAPDB keeps it from running in slices.</summary>
     [TestMethod]
-    [TestCategory(Tier.Integration)]
+    [TestCategory(Tier.Extended)]
     [DataRow("local all = {} for i = 0, 299 do all[i] = redis.call('LINDEX', 'list', i) end return 1")]
     [DataRow("redis.call('SWAPDB', 2, 3) for i = 0, 299 do redis.call('SET', 'new', ARGV[1]) end return 1")]
     public Task Measurement_PlantedOffender_IsCaught(string script) =>

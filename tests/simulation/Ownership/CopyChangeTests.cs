@@ -30,13 +30,16 @@ public sealed class CopyChangeTests
         ("XADD k 1 f v; XADD k 2 f v; XGROUP CREATE k g 0", ["DEL k", "XDEL k 1", "XTRIM k MAXLEN 0", "XGROUP DESTROY k g"]),
     ];
 
-    private static IEnumerable<(string, string, int, bool, bool)> Rows => TestSize.Sample(
+    private static IEnumerable<(string, string, int, bool, bool)> AllRows =>
         from of in Cases
         from change in of.Changes
         from filler in (int[])[Copier, Owner]
         from crashes in (bool[])[false, true]
         from isCold in (bool[])[false, true]
-        select (of.Fill, change, filler, crashes, isCold));
+        select (of.Fill, change, filler, crashes, isCold);
+
+    /// <summary>Every seventh row still has each change, under one of its eight conditions.</summary>
+    private static IEnumerable<(string, string, int, bool, bool)> Rows => AllRows.Where(static (_, index) => index % TestSize.Of(7, whenLong: 1) == 0);
 
     [TestMethod]
     [TestCategory(Tier.Integration)]
