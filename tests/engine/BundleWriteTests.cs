@@ -8,6 +8,7 @@ namespace Marekvs.Storage.Engine.Tests;
 
 /// <summary>Writes to compact collections while memory is nearly full.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class BundleWriteTests : IAsyncDisposable
 {
     private const long MemoryBytes = 8 * 1024 * 1024;

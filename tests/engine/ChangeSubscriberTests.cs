@@ -13,6 +13,7 @@ namespace Marekvs.Storage.Engine.Tests;
 
 /// <summary>The change feed and the derived rows on one node.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class ChangeSubscriberTests : IAsyncDisposable
 {
     private readonly ModuleServices _services = new();
@@ -75,7 +76,6 @@ public sealed class ChangeSubscriberTests : IAsyncDisposable
     }
 
     [TestMethod]
-    [TestCategory(Tier.Integration)]
     [DataRow(1)]
     [DataRow(2)]
     [DataRow(3)]

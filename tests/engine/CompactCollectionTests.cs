@@ -9,6 +9,7 @@ namespace Marekvs.Storage.Engine.Tests;
 
 /// <summary>A collection of 100 short elements is one compact block in memory and one row in the store.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class CompactCollectionTests
 {
     private const int Keys = 50;

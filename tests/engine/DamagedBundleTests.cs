@@ -13,13 +13,13 @@ namespace Marekvs.Storage.Engine.Tests;
 
 /// <summary>Damage to a compact collection that the store has not noticed affects only that key, and the key can be deleted.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class DamagedBundleTests
 {
     private const string Hash = "HSET k f# value#x";
 
     /// <summary>Most damage gives other valid elements, which commands must cope with too.</summary>
     [TestMethod]
-    [TestCategory(Tier.Integration)]
     [DataRow(Hash, "HGETALL k; HSET k f3 new added v; HDEL k f4; HINCRBY k n 1; HEXPIRE k 100 FIELDS 1 f5")]
     [DataRow("HINCRBY k #f #", "HGETALL k; HINCRBY k 3f 1; HDEL k 4f; HSET k a b")]
     [DataRow("ZADD k #.5 m#", "ZRANGE k 0 -1 WITHSCORES; ZADD k 7 m3 8 added; ZPOPMIN k; ZREM k m9; ZINCRBY k 1 m8; ZREMRANGEBYRANK k 1 3")]

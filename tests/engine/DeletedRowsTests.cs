@@ -12,6 +12,7 @@ namespace Marekvs.Storage.Engine.Tests;
 
 /// <summary>A command does not pay for elements or keys on disk that were deleted or have expired.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class DeletedRowsTests
 {
     private const int Elements = 4000;

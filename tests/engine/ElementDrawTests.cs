@@ -11,12 +11,12 @@ namespace Marekvs.Storage.Engine.Tests;
 
 /// <summary>Draws from collections larger than memory.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class ElementDrawTests
 {
     private const int Names = 1_000;
 
     [TestMethod]
-    [TestCategory(Tier.Integration)]
     [DataRow("n{0}", 0)]
     [DataRow("n{0}", 3)]
     [DataRow("a-long-prefix-that-all-names-share-{0:D9}", 2)]

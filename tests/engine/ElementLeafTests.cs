@@ -2,11 +2,13 @@ using System.Buffers.Binary;
 using System.Text;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Storage.Engine.Resident;
+using Marekvs.Testing;
 
 namespace Marekvs.Storage.Engine.Tests;
 
 /// <summary>Records of all forms in the leaves of a tree: packed, encoded, aside and folded.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class ElementLeafTests
 {
     private const int Long = 10_000;

@@ -8,6 +8,7 @@ namespace Marekvs.Storage.Engine.Tests;
 
 /// <summary>Walks of elements ordered by hash that stop and go on: what is there all the while is seen.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class ElementScanTests
 {
     private const int Staying = 500;

@@ -6,13 +6,13 @@ namespace Marekvs.Storage.Engine.Tests;
 
 /// <summary>An element that is removed from a paged collection takes memory only until its checkpoint.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class EmptyRecordTests
 {
     private const int Elements = 6000;
     private const int Removed = 5000;
 
     [TestMethod]
-    [TestCategory(Tier.Integration)]
     [DataRow("ZADD k # m#", "ZREM k m#")]
     [DataRow("ZADD k # m#", "ZPOPMIN k")]
     [DataRow("HSET k f# v", "HDEL k f#")]

@@ -8,6 +8,7 @@ namespace Marekvs.Storage.Engine.Tests;
 
 /// <summary>The index, with entries and blocks mixed. All keys share a hash tag, so one slice grows large.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class KeyTableTests : IAsyncDisposable
 {
     private const int Keys = 10_000;
@@ -23,7 +24,6 @@ public sealed class KeyTableTests : IAsyncDisposable
     public ValueTask DisposeAsync() => _runner.DisposeAsync();
 
     [TestMethod]
-    [TestCategory(Tier.Integration)]
     [DataRow(1)]
     [DataRow(2)]
     public async Task Keys_ThroughRandomChangesOfForm_MatchAModel(int seed)

@@ -10,6 +10,7 @@ namespace Marekvs.Storage.Engine.Tests;
 
 /// <summary>Collections of few large elements are paged like those of many small ones.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class LargeElementTests
 {
     private const int Elements = 120;

@@ -10,6 +10,7 @@ namespace Marekvs.Storage.Engine.Tests;
 
 /// <summary>Background work limits the bytes of the names that it holds, and not only their number.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class LongNameTests
 {
     private const int Budget = 4 * 1024 * 1024;

@@ -9,6 +9,7 @@ namespace Marekvs.Storage.Engine.Tests;
 
 /// <summary>Keys past their deadline go by themselves, as fast as they come and wherever they are.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class ReaperTests
 {
     private const int Keys = 20_000;
@@ -51,7 +52,6 @@ public sealed class ReaperTests
 
     /// <summary>Keys with one deadline are looked up in the order in which they are scanned.</summary>
     [TestMethod]
-    [TestCategory(Tier.Integration)]
     [DataRow(0, 100)]
     [DataRow(3, 100)]
     [DataRow(0, 1)]

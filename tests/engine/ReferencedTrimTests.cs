@@ -6,12 +6,12 @@ namespace Marekvs.Storage.Engine.Tests;
 
 /// <summary>Commands that meet many pending entries of a stream release its lock in between, however much memory there is.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class ReferencedTrimTests
 {
     private const int Entries = 24_000;
 
     [TestMethod]
-    [TestCategory(Tier.Integration)]
     [DataRow("XTRIM k MAXLEN 0 ACKED", 20_000, 20_000)]
     [DataRow("XTRIM k MAXLEN 0 DELREF", 0, 0)]
     [DataRow("XADD k MAXLEN 23000 ACKED * f v", 23_000, 20_000)]
@@ -59,7 +59,6 @@ public sealed class ReferencedTrimTests
     }
 
     [TestMethod]
-    [TestCategory(Tier.Integration)]
     [DataRow("XTRIM k MAXLEN 0 ACKED")]
     [DataRow("XADD k MAXLEN 0 ACKED * f v")]
     public async Task PendingEntriesOnDisk_AreNotLookedUpOneByOne(string command)
@@ -91,7 +90,6 @@ public sealed class ReferencedTrimTests
 
     /// <summary>Without a tombstone, the range goes in many slices.</summary>
     [TestMethod]
-    [TestCategory(Tier.Integration)]
     [DataRow(0, false)]
     [DataRow(1, false)]
     [DataRow(20, true)]

@@ -10,6 +10,7 @@ namespace Marekvs.Storage.Engine.Tests;
 
 /// <summary>Replies that need much of the store are read outside the key's lock, and show the moment of their call.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class ReplyStreamTests : IAsyncDisposable
 {
     private const int Length = 1_500_001;

@@ -6,12 +6,12 @@ namespace Marekvs.Storage.Engine.Tests;
 
 /// <summary>The first rank in a stream or sorted set on disk has to count the elements before it.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class RunDivisionTests
 {
     private const int Elements = 12_000;
 
     [TestMethod]
-    [TestCategory(Tier.Integration)]
     [DataRow("XADD k # f v", "XTRIM k MAXLEN 1000")]
     [DataRow("XADD k # f v", "XTRIM k MINID 11001")]
     [DataRow("XADD k # f v", "XADD k 20000 f v; XTRIM k MAXLEN 1001")]

@@ -5,6 +5,7 @@ namespace Marekvs.Storage.Engine.Tests;
 
 /// <summary>The cache of the store is for keys that are on disk alone.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class StoreCacheTests
 {
     [TestMethod]

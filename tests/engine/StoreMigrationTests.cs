@@ -22,6 +22,7 @@ namespace Marekvs.Storage.Engine.Tests;
 
 /// <summary>Migrates stores that earlier versions wrote. They also hold HyperLogLogs, whose module is not loaded here.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class StoreMigrationTests : IAsyncDisposable
 {
     private const string Format2 = "format2/gossip";
@@ -123,7 +124,6 @@ public sealed class StoreMigrationTests : IAsyncDisposable
     }
 
     [TestMethod]
-    [TestCategory(Tier.Integration)]
     [DataRow("format1/litedb", 1.4)]
     [DataRow("format2/litedb", 1.75, DisplayName = "under 100 pages")]
     public void LiteDb_WithItsLog_StaysWellUnderTwiceTheDisk(string fixture, double growthMax)

@@ -12,6 +12,7 @@ namespace Marekvs.Storage.Engine.Tests;
 
 /// <summary>Writes wait for a checkpoint before they, or the batch that stores them, outgrow memory. No timer runs here.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class WriteBackpressureTests : IDisposable
 {
     private const int Megabyte = 1024 * 1024;
@@ -26,7 +27,6 @@ public sealed class WriteBackpressureTests : IDisposable
     public void Dispose() => _store.Dispose();
 
     [TestMethod]
-    [TestCategory(Tier.Integration)]
     [DataRow("RPUSH k", "1", null, null)]
     [DataRow("MSET", "{k}# 1", null, null)]
     [DataRow("HSET k", "# 1", "HSET k", "# 2")]
@@ -47,7 +47,6 @@ public sealed class WriteBackpressureTests : IDisposable
     }
 
     [TestMethod]
-    [TestCategory(Tier.Integration)]
     public async Task RangeRemoval_IsStoredInBoundedBatches()
     {
         await using KeyspaceRunner runner = Open();
@@ -211,7 +210,6 @@ public sealed class WriteBackpressureTests : IDisposable
 
     /// <summary>Until the store has its removal, a small key takes more memory than before.</summary>
     [TestMethod]
-    [TestCategory(Tier.Integration)]
     public async Task Expiry_WhileCheckpointsFail_TakesBoundedMemory()
     {
         await using KeyspaceRunner runner = Open();

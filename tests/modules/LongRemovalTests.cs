@@ -5,6 +5,7 @@ namespace Marekvs.Modules.Tests;
 
 /// <summary>Array and JSON ranges, and stream trims that regard groups, do not visit each element that they remove.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class LongRemovalTests
 {
     private const int Count = 6000;
@@ -32,7 +33,6 @@ public sealed class LongRemovalTests
         [.. Cases.Where(static one => one.Fill == Stream), (Array, "ARDEL k 0", "ARDELRANGE k 1 9000", ":5999\r\n", "EXISTS k", ":0\r\n")];
 
     [TestMethod]
-    [TestCategory(Tier.Integration)]
     [DynamicData(nameof(Cases))]
     public async Task Removal_IsARangeTombstone(string fill, string setup, string command, string reply, string read, string shown)
     {
@@ -68,7 +68,6 @@ public sealed class LongRemovalTests
 
     /// <summary>The streams are trimmed without tombstones. The array loses its cursor too, which cannot wait for a sweep.</summary>
     [TestMethod]
-    [TestCategory(Tier.Integration)]
     [DynamicData(nameof(SlicedCases))]
     public async Task Removal_WithoutARangeTombstone_GivesTheSameInSlices(string fill, string setup, string command, string reply, string read, string shown)
     {

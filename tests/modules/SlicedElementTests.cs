@@ -6,6 +6,7 @@ namespace Marekvs.Modules.Tests;
 
 /// <summary>Writes to many large elements, and trims without a range tombstone, have the results in slices that they have in one step.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class SlicedElementTests
 {
     private const int Count = 100;
@@ -18,7 +19,6 @@ public sealed class SlicedElementTests
 
     /// <summary>In a command, a word with <c>%</c> stands for one for each element, and commas separate words.</summary>
     [TestMethod]
-    [TestCategory(Tier.Integration)]
     [DataRow(Hash, "HDEL a 7 none %")]
     [DataRow($"{Hash}; HSET a kept v", "HDEL a % 7")]
     [DataRow($"{Hash}; EXPIRE a 50", "HSET a new 1 %,x new 2 7 y")]
@@ -88,7 +88,6 @@ public sealed class SlicedElementTests
     }
 
     [TestMethod]
-    [TestCategory(Tier.Integration)]
     public async Task LargeReply_OfACommittedCommand_IsNotRefusedByTheBufferBudget()
     {
         await using KeyspaceRunner node = await OpenAsync(Small with { RunsInline = false }, Hash + new string('@', 30));
@@ -138,7 +137,6 @@ public sealed class SlicedElementTests
     }
 
     [TestMethod]
-    [TestCategory(Tier.Integration)]
     [DataRow($"{Hash}; HSET a kept v; EXPIRE a 50", "HSET a %,x")]
     [DataRow($"{Hash}; HEXPIRE a 50 FIELDS 1 #", "HEXPIRE a 90 FIELDS 100 %")]
     [DataRow(Stream, "XACKDEL a g IDS 100 1-%")]

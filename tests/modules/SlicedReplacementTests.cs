@@ -5,6 +5,7 @@ namespace Marekvs.Modules.Tests;
 
 /// <summary>Commands that a node of a cluster splits for lack of memory have the results that they have in one step.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class SlicedReplacementTests
 {
     private const string Counters = "HINCRBY c f# 7";
@@ -19,7 +20,6 @@ public sealed class SlicedReplacementTests
     ];
 
     [TestMethod]
-    [TestCategory(Tier.Integration)]
     [DynamicData(nameof(Payloads))]
     public async Task Restore_OverManyCounters_GivesTheSameAsInOneStep(string fill, string options)
     {
@@ -89,7 +89,6 @@ public sealed class SlicedReplacementTests
 
     /// <summary>No range tombstone can be written.</summary>
     [TestMethod]
-    [TestCategory(Tier.Integration)]
     [DataRow("XADD s MAXLEN 3 * f v")]
     [DataRow("XADD s MAXLEN 0 2-1 f v")]
     [DataRow("XADD s MINID 1-1100 2-* f v")]

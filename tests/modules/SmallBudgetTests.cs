@@ -4,6 +4,7 @@ namespace Marekvs.Modules.Tests;
 
 /// <summary>Commands that read the store directly, sort on disk or run in slices have the results that they have in memory.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class SmallBudgetTests
 {
     private const int Elements = 1200;
@@ -12,7 +13,6 @@ public sealed class SmallBudgetTests
     private static readonly string Keys = string.Join(' ', Enumerable.Range(0, 40).Select(i => $"string{i} list{i}"));
 
     [TestMethod]
-    [TestCategory(Tier.Integration)]
     public async Task Commands_WithASmallBudget_MatchThoseWithALargeOne()
     {
         await using KeyspaceRunner small = ModuleSet.Open(Small);
@@ -108,7 +108,6 @@ public sealed class SmallBudgetTests
     }
 
     [TestMethod]
-    [TestCategory(Tier.Integration)]
     public async Task Hdel_OfVeryManyShortFieldsOnDisk_RunsInSlices()
     {
         await using KeyspaceRunner runner = ModuleSet.Open(Small);
@@ -125,7 +124,6 @@ public sealed class SmallBudgetTests
 
     /// <summary>Each item occurs twice, so spilled pages are read back. With <c>FLUSHDB</c>, the script cannot run in slices.</summary>
     [TestMethod]
-    [TestCategory(Tier.Integration)]
     [DataRow("BF.RESERVE k 0.01 1000000", "BF.MADD k", "")]
     [DataRow("CF.RESERVE k 100000", "CF.INSERT k ITEMS", "")]
     [DataRow("CMS.INITBYDIM k 50000 4", "CMS.INCRBY k", " 2")]
@@ -139,7 +137,6 @@ public sealed class SmallBudgetTests
 
     /// <summary>The keys are combined in groups, over several passes. The scores would show any change in the order of additions.</summary>
     [TestMethod]
-    [TestCategory(Tier.Integration)]
     public async Task SetOperations_OnManyKeys_MatchThoseInMemory()
     {
         const int Count = 60;

@@ -14,6 +14,7 @@ namespace Marekvs.Modules.Tests;
 
 /// <summary>A transaction or script that runs in slices does what it does in memory.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class StagedTransactionTests
 {
     private static readonly RunnerSettings Small = new(MemoryMax: 1024 * 1024, ResidentElementsMax: 16) { LargeKeyRecords = 64 };
@@ -121,7 +122,6 @@ public sealed class StagedTransactionTests
     }
 
     [TestMethod]
-    [TestCategory(Tier.Integration)]
     [DataRow("SUNIONSTORE tmp a a; SADD tmp x; RENAME tmp b; EXPIRE b 50; INCR n; SREM a m1")]
     [DataRow("COPY a b; SETRANGE s 5 x; SETRANGE s 90000 y; APPEND s z; EXPIRE s 90; INCR n; INCR n; HEXPIRE h 90 FIELDS 1 c")]
     [DataRow("COPY a b; HSET o new 1; HDEL o f; HSET o f 2; HINCRBY o c 1; HINCRBY o d 1; HSET o last 1; PERSIST o")]
@@ -151,7 +151,6 @@ public sealed class StagedTransactionTests
 
     /// <summary>The transaction takes effect at its commit, whatever expires before its last slice.</summary>
     [TestMethod]
-    [TestCategory(Tier.Integration)]
     [DataRow("SADD k m#; EXPIRE k 50", "PERSIST k")]
     [DataRow("SET k v EX 50", "EXPIRE k 90")]
     [DataRow("INCR k; EXPIRE k 50", "INCR k; EXPIRE k 90")]
@@ -262,7 +261,6 @@ public sealed class StagedTransactionTests
     }
 
     [TestMethod]
-    [TestCategory(Tier.Integration)]
     [DataRow("RPUSH k #", "'LPOP', 'k'")]
     [DataRow("RPUSH k #", "'RPOPLPUSH', 'k', 'k'")]
     [DataRow("ZADD k # m#", "'ZPOPMAX', 'k'")]
@@ -400,7 +398,6 @@ public sealed class StagedTransactionTests
 
     /// <summary>No command asks for slices.</summary>
     [TestMethod]
-    [TestCategory(Tier.Integration)]
     [DataRow(2_000, false, false)]
     [DataRow(20_000, false, true)]
     [DataRow(20_000, true, true)]

@@ -1,10 +1,12 @@
 using System.Globalization;
 using Marekvs.Abstractions;
+using Marekvs.Testing;
 
 namespace Marekvs.Modules.Tests;
 
 /// <summary>A command whose work is out of proportion to its request is refused, and ordinary large requests are not.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class WorkLimitTests : CommandTests
 {
     private const string TooMuchWork = "-ERR too much work for a sketch";

@@ -8,6 +8,7 @@ using Marekvs.Testing;
 namespace Marekvs.Operator.Tests;
 
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class BackupTests : ModelTest
 {
     private const string Backup = "backup 1 and keep 7";
@@ -18,7 +19,6 @@ public sealed class BackupTests : ModelTest
     private bool IsGone => World.Store.All<MarekvsCluster>() is [];
 
     [TestMethod]
-    [TestCategory(Tier.Integration)]
     public async Task Backup_ThatIsRequested_IsMadeOnceAndBeforeOtherChanges()
     {
         await World.SettleAsync(spec => spec with { Backups = Once, Size = 3 });

@@ -1,11 +1,13 @@
 using k8s.Models;
 using Marekvs.Operator.Model;
 using Marekvs.Operator.Tests.Doubles;
+using Marekvs.Testing;
 
 namespace Marekvs.Operator.Tests;
 
 /// <summary>Upgrades of a sharded cluster to a version whose nodes cannot connect to the old ones.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class ProtocolChangeTests : ModelTest
 {
     private const string New = ModelKubelet.NewProtocol + "a";

@@ -1,9 +1,11 @@
 using k8s.Models;
 using Marekvs.Operator.Tests.Doubles;
+using Marekvs.Testing;
 
 namespace Marekvs.Operator.Tests;
 
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class RollingTests : ModelTest
 {
     [TestMethod]

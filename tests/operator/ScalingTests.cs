@@ -7,6 +7,7 @@ using Marekvs.Testing;
 namespace Marekvs.Operator.Tests;
 
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class ScalingTests : ModelTest
 {
     [TestMethod]
@@ -25,7 +26,6 @@ public sealed class ScalingTests : ModelTest
     }
 
     [TestMethod]
-    [TestCategory(Tier.Integration)]
     [DataRow(2, 0)]
     [DataRow(2, 1)]
     [DataRow(2, 2)]

@@ -6,6 +6,7 @@ using Marekvs.Testing;
 namespace Marekvs.Operator.Tests;
 
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class SecretRotationTests : ModelTest
 {
     private const string Old = "cluster-secret";
@@ -28,7 +29,6 @@ public sealed class SecretRotationTests : ModelTest
     }
 
     [TestMethod]
-    [TestCategory(Tier.Integration)]
     [DataRow(Old)]
     [DataRow("third")]
     public async Task Key_ChangedAgainDuringTheSwitch_SplitsNothing(string key)

@@ -8,12 +8,12 @@ namespace Marekvs.Simulation.Tests;
 /// <summary>The simulator is worth what it finds: mistakes that are planted in nodes must show within some seeds, or in a
 /// story, that are clean without them. tests/README.md tells which mistake stands for what.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class PowerTests
 {
     private const int SeedsMax = 100;
 
     [TestMethod]
-    [TestCategory(Tier.Integration)]
     [DataRow(nameof(ReplicationFault.SkipEntry), 2)]
     [DataRow(nameof(ReplicationFault.JoinWithoutContext), 1)]
     [DataRow(nameof(ReplicationFault.ForwardForeign), 2)]
@@ -30,13 +30,11 @@ public sealed class PowerTests
         AssertFound(firstSeed: 1, seed => SimulationOptions.From(seed) with { Faults = ReplicationFault.SkipClosedStamp });
 
     [TestMethod]
-    [TestCategory(Tier.Integration)]
     public void AntiEntropy_VectorAdoptedEarly_IsFound() =>
         AssertFound(firstSeed: 1, seed => SimulationOptions.From(seed) with { ExchangeFault = ExchangeFault.AdoptEarly });
 
     /// <summary>What anti-entropy would repair before anybody looks.</summary>
     [TestMethod]
-    [TestCategory(Tier.Integration)]
     [DataRow(nameof(ReplicationFault.ForgetClear), 36)]
     [DataRow(nameof(ReplicationFault.ForgetTombstones), 6)]
     [DataRow(nameof(ReplicationFault.ForgetResets), 3)]
@@ -47,7 +45,6 @@ public sealed class PowerTests
 
     /// <summary>Nothing but a script writes and then fails.</summary>
     [TestMethod]
-    [TestCategory(Tier.Integration)]
     public void Scripts_WhatOneDidBeforeItsErrorWithheld_IsFound() =>
         AssertFound(firstSeed: 2, seed => SimulationOptions.WithScripts(seed) with { Faults = ReplicationFault.WithholdFailed });
 

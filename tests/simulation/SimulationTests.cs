@@ -19,12 +19,12 @@ public sealed class SimulationTests
     private const int FailuresMax = 20;
     private const int SlowestShown = 8;
 
-    private static readonly string SeedsAtLeast = TestSize.Of("6", "24", whenLong: "300");
+    private static readonly string SeedsAtLeast = TestSize.Of("2", "24", whenLong: "300");
     private static readonly string AloneSeeds = TestSize.Of("2", "6", whenLong: "50");
-    private static readonly string ScriptSeeds = TestSize.Of("4", "20", whenLong: "200");
+    private static readonly string ScriptSeeds = TestSize.Of("2", "20", whenLong: "200");
     private static readonly string NewcomerSeeds = TestSize.Of("8", whenLong: "60");
-    private static readonly int FamilySeeds = TestSize.Of(2, 5, whenLong: 20);
-    private static readonly int StreamSeeds = TestSize.Of(2, 6, whenLong: 50);
+    private static readonly int FamilySeeds = TestSize.Of(1, 5, whenLong: 20);
+    private static readonly int StreamSeeds = TestSize.Of(1, 6, whenLong: 50);
     private static readonly int ProducerSeeds = TestSize.Of(2, 10, whenLong: 60);
     private static readonly int UsualSeeds = TestSize.Of(2, 15, whenLong: 100);
 

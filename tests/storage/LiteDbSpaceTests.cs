@@ -6,6 +6,7 @@ namespace Marekvs.Storage.Tests;
 
 /// <summary>The disk space and the memory that LiteDB takes.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class LiteDbSpaceTests : StorageContract<LiteDbProvider>
 {
     private readonly Random _random = new(1);
@@ -14,7 +15,6 @@ public sealed class LiteDbSpaceTests : StorageContract<LiteDbProvider>
     private string Database => Folder.Combine("rows.db");
 
     [TestMethod]
-    [TestCategory(Tier.Integration)]
     public async Task Compaction_BesideCommitsAndAScan_KeepsRowsAndWatermark()
     {
         Store.Commit(Puts(0, 4000, valueBytes: 4000));
@@ -41,7 +41,6 @@ public sealed class LiteDbSpaceTests : StorageContract<LiteDbProvider>
     }
 
     [TestMethod]
-    [TestCategory(Tier.Integration)]
     public void Copy_KilledAtEveryStep_LeavesTheDurableRows()
     {
         Store.Commit(Puts(0, 1000, valueBytes: 100));
@@ -82,7 +81,6 @@ public sealed class LiteDbSpaceTests : StorageContract<LiteDbProvider>
     }
 
     [TestMethod]
-    [TestCategory(Tier.Integration)]
     [DataRow(800, 60_000)]
     [DataRow(1, 48_000_000)]
     public void PageCache_AfterALargeBatchAndItsDeletion_StaysSmall(int count, int valueBytes)

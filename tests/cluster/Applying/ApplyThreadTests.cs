@@ -5,6 +5,7 @@ namespace Marekvs.Cluster.Tests.Applying;
 
 /// <summary>Two writers and one target, with real threads. Every test fails if a protocol thread has touched its store.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class ApplyThreadTests : IAsyncDisposable
 {
     private readonly ThreadedNode[] _nodes = [new(1), new(2), new(3)];

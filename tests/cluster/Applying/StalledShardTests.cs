@@ -6,6 +6,7 @@ namespace Marekvs.Cluster.Tests.Applying;
 
 /// <summary>Two sharded nodes with real threads. On one, a thread holds a lock shard while it waits for the store.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class StalledShardTests : IAsyncDisposable
 {
     private const int StalledShard = 1;
@@ -40,7 +41,6 @@ public sealed class StalledShardTests : IAsyncDisposable
     }
 
     [TestMethod]
-    [TestCategory(Tier.Integration)]
     public async Task FetchOfAKeyThatCannotBeLoaded_IsRefused_WithoutAReadOnTheProtocolThread()
     {
         await FormAsync();

@@ -10,6 +10,7 @@ namespace Marekvs.Cluster.Tests.Reads;
 
 /// <summary>Who asks for keys, or is asked, and says what cannot be.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class HostilePeerTests
 {
     [TestMethod]

@@ -9,6 +9,7 @@ namespace Marekvs.Cluster.Tests.Reads;
 
 /// <summary>A node that holds nothing serves every key: what it asks for, and what it is told.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class ReadThroughTests
 {
     [TestMethod]
@@ -43,7 +44,6 @@ public sealed class ReadThroughTests
     }
 
     [TestMethod]
-    [TestCategory(Tier.Integration)]
     [DataRow(500, 1000)]
     [DataRow(5000, 10_000, DisplayName = "larger than memory")]
     public async Task Read_OfALargeKey_ComesInPieces(int fields, int chunkBytes)
@@ -79,7 +79,6 @@ public sealed class ReadThroughTests
     }
 
     [TestMethod]
-    [TestCategory(Tier.Integration)]
     [DataRow(1_000_000, 1)]
     [DataRow(500, 2, DisplayName = "too large for one message")]
     public async Task Change_OfManyRecords_IsNeverSeenInPart(int togetherBytes, int asked)
@@ -117,7 +116,6 @@ public sealed class ReadThroughTests
     }
 
     [TestMethod]
-    [TestCategory(Tier.Integration)]
     [DataRow(10, 10)]
     [DataRow(100, 50)]
     public async Task CachedKeys_BeyondTheLimit_AreDroppedEarly(int limit, int expected)
@@ -169,7 +167,6 @@ public sealed class ReadThroughTests
     /// <summary>The owner that tells of the key has not the write, nor does its vector cover it; and it never tells a node of its own.
     /// </summary>
     [TestMethod]
-    [TestCategory(Tier.Integration)]
     [DataRow("SADD k a", false)]
     [DataRow("SADD k a", true, DisplayName = "the copy is asked for anew")]
     [DataRow("HINCRBY k f 1", false)]
@@ -237,7 +234,6 @@ public sealed class ReadThroughTests
     }
 
     [TestMethod]
-    [TestCategory(Tier.Integration)]
     [DataRow(4096, DisplayName = "a lease on the key")]
     [DataRow(1, DisplayName = "a lease on its whole partition")]
     public async Task Copy_ThatNobodyUses_IsDropped(int wholePartitionFrom)
@@ -285,7 +281,6 @@ public sealed class ReadThroughTests
     }
 
     [TestMethod]
-    [TestCategory(Tier.Integration)]
     [DataRow(false, "$1\r\nv")]
     [DataRow(true, "-CLUSTERDOWN")]
     public async Task Owner_WithAHoleInItsVector_IsBelievedOnceItHasTheJournal(bool isStreamLost, string reply)
@@ -396,7 +391,6 @@ public sealed class ReadThroughTests
     }
 
     [TestMethod]
-    [TestCategory(Tier.Integration)]
     public async Task Owner_ThatGivesThePartitionUp_EndsItsLeases()
     {
         await using var sites = new Sites();

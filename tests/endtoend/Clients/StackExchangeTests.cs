@@ -7,7 +7,7 @@ namespace Marekvs.EndToEnd.Clients;
 
 /// <summary>The client most .NET programs use, against a real node: both protocols, each store.</summary>
 [TestClass]
-[TestCategory(Tier.Quick)]
+[TestCategory(Tier.Integration)]
 public sealed class StackExchangeTests
 {
     private static readonly Dictionary<string, (TemporaryDirectory Data, NodeProcess Node)> Nodes = [];
@@ -210,7 +210,6 @@ public sealed class StackExchangeTests
     }
 
     [TestMethod]
-    [TestCategory(Tier.Integration)]
     [DataRow(RedisProtocol.Resp2)]
     [DataRow(RedisProtocol.Resp3)]
     public async Task Password_RightAndWrong(RedisProtocol protocol)
@@ -228,7 +227,6 @@ public sealed class StackExchangeTests
     }
 
     [TestMethod]
-    [TestCategory(Tier.Integration)]
     public async Task Restart_TheLibraryReconnectsAndFindsItsData()
     {
         using var data = new TemporaryDirectory();

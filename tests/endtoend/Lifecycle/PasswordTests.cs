@@ -6,7 +6,7 @@ namespace Marekvs.EndToEnd.Lifecycle;
 
 /// <summary>A node with a password.</summary>
 [TestClass]
-[TestCategory(Tier.Quick)]
+[TestCategory(Tier.Integration)]
 public sealed class PasswordTests
 {
     [TestMethod]

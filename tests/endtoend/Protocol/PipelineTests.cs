@@ -8,7 +8,7 @@ namespace Marekvs.EndToEnd.Protocol;
 /// <summary>Long pipelines. Many client libraries write one whole before they read the first reply, and send all of
 /// it again when that takes too long.</summary>
 [TestClass]
-[TestCategory(Tier.Quick)]
+[TestCategory(Tier.Integration)]
 public sealed class PipelineTests
 {
     private const int Commands = 1_000_000;
@@ -39,7 +39,6 @@ public sealed class PipelineTests
     }
 
     [TestMethod]
-    [TestCategory(Tier.Integration)]
     public void MillionCommands_WrittenBeforeTheFirstReplyIsRead_RunOnce()
     {
         using RespClient client = Node.Connect();

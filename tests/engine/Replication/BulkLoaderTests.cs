@@ -17,6 +17,7 @@ namespace Marekvs.Storage.Engine.Tests.Replication;
 
 /// <summary>A node that loads what a peer sends ends as one that joins it.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class BulkLoaderTests : IAsyncDisposable
 {
     private const int ResidentElements = 400;

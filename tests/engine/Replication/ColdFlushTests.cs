@@ -8,6 +8,7 @@ namespace Marekvs.Storage.Engine.Tests.Replication;
 
 /// <summary>Flushes of data that is on disk: it may be far larger than memory.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class ColdFlushTests
 {
     private const int Keys = 500;

@@ -10,6 +10,7 @@ namespace Marekvs.Storage.Engine.Tests.Replication;
 
 /// <summary>Deleting a collection of several times the budget takes bounded memory, also beside concurrent or reordered writes.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class ConcurrentDeleteTests : IAsyncDisposable
 {
     private const int Budget = 1024 * 1024;
@@ -57,7 +58,6 @@ public sealed class ConcurrentDeleteTests : IAsyncDisposable
     }
 
     [TestMethod]
-    [TestCategory(Tier.Integration)]
     [DataRow("ZCARD z", "ZCARD z", 0)]
     [DataRow("ZREMRANGEBYRANK z 0 -2", "ZCARD z", 0)]
     [DataRow("ZCARD z", "ZADD z 1 concurrent", 1)]
@@ -81,7 +81,6 @@ public sealed class ConcurrentDeleteTests : IAsyncDisposable
     }
 
     [TestMethod]
-    [TestCategory(Tier.Integration)]
     [DataRow("stream", true)]
     [DataRow("repair", false)]
     public async Task Delete_OnAPeerWithManyConcurrentElements_StaysWithinTheBudget(string way, bool crashes)
@@ -113,7 +112,6 @@ public sealed class ConcurrentDeleteTests : IAsyncDisposable
 
     /// <summary>Members that repair has brought ahead of the vector have no tombstone until the delete is joined.</summary>
     [TestMethod]
-    [TestCategory(Tier.Integration)]
     [DataRow(true, false, true)]
     [DataRow(true, true, false)]
     [DataRow(false, true, true)]
@@ -166,7 +164,6 @@ public sealed class ConcurrentDeleteTests : IAsyncDisposable
     }
 
     [TestMethod]
-    [TestCategory(Tier.Integration)]
     public async Task BlindDelete_OfCountersUnderALongKeyName_StaysWithinTheBudget()
     {
         string key = new('x', 40_000);

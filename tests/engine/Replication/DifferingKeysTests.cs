@@ -14,6 +14,7 @@ namespace Marekvs.Storage.Engine.Tests.Replication;
 
 /// <summary>What a peer is sent of a partition: a key that is left out it would take for deleted.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class DifferingKeysTests : IAsyncDisposable
 {
     private const int ChunkBytes = 64 * 1024;

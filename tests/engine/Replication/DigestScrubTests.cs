@@ -12,6 +12,7 @@ namespace Marekvs.Storage.Engine.Tests.Replication;
 
 /// <summary>Digests that are wrong are found and put right, and those that are right are left alone.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class DigestScrubTests
 {
     private const int PerSecond = 10_000;

@@ -6,6 +6,7 @@ namespace Marekvs.Storage.Engine.Tests.Replication;
 
 /// <summary>Node C gets more deletes of node B than fit in memory, before the writes of node A that they delete.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class EarlyDeleteTests
 {
     private const int Keys = 2000;

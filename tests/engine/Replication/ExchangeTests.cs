@@ -6,6 +6,7 @@ namespace Marekvs.Storage.Engine.Tests.Replication;
 
 /// <summary>What two nodes find out by comparing, without their journals.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class ExchangeTests
 {
     [TestMethod]

@@ -7,6 +7,7 @@ namespace Marekvs.Storage.Engine.Tests.Replication;
 
 /// <summary>A peer's flush of a partition with concurrent writes: nobody may notice that it is finished later.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class FlushSweepTests
 {
     private const string OnlyNew = "*1\r\n$3\r\nnew\r\n";
@@ -163,7 +164,6 @@ public sealed class FlushSweepTests
 
     /// <summary>Each element is written once, so a node has those that it has received and no received flush had seen.</summary>
     [TestMethod]
-    [TestCategory(Tier.Integration)]
     [DataRow(1)]
     [DataRow(2)]
     [DataRow(3)]

@@ -10,6 +10,7 @@ namespace Marekvs.Storage.Engine.Tests.Replication;
 
 /// <summary>Repairing and changing a string that is several times larger than the memory for data.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class LargeValueRepairTests : IAsyncDisposable
 {
     private const int Budget = 1024 * 1024;
@@ -43,7 +44,6 @@ public sealed class LargeValueRepairTests : IAsyncDisposable
     }
 
     [TestMethod]
-    [TestCategory(Tier.Integration)]
     [DataRow("EXISTS k")]
     [DataRow("EXPIRE k 1000")]
     [DataRow("SETRANGE k 3000000 patch")]
@@ -157,7 +157,6 @@ public sealed class LargeValueRepairTests : IAsyncDisposable
     }
 
     [TestMethod]
-    [TestCategory(Tier.Integration)]
     [DataRow(1, false)]
     [DataRow(Parts / 2, false)]
     [DataRow(Parts / 2, true)]

@@ -6,6 +6,7 @@ namespace Marekvs.Storage.Engine.Tests.Replication;
 
 /// <summary>Writes of node A that do not fit into the heap of node B, by themselves or with the old values that they meet there.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class OversizedEntryTests
 {
     private const int Budget = 1024 * 1024;
@@ -15,7 +16,6 @@ public sealed class OversizedEntryTests
     private static readonly string Large = new('x', 30_000);
 
     [TestMethod]
-    [TestCategory(Tier.Integration)]
     [DataRow("SET k# @", "SET k# new", "GET k#")]
     [DataRow("HSET k # @", "HSET k # new", "HGET k #")]
     [DataRow("HSET k# f @", "HSET k# f new", "HGET k# f")]

@@ -10,6 +10,7 @@ namespace Marekvs.Storage.Engine.Tests.Replication;
 /// <summary>A lagging replica gets keys whose TTL has ended, and writes that another node has made since. It keeps both, in bounded memory,
 /// until it knows whether the TTL was cancelled.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class StoredDoubtTests : IAsyncDisposable
 {
     private const int Budget = 1024 * 1024;
@@ -33,7 +34,6 @@ public sealed class StoredDoubtTests : IAsyncDisposable
     public ValueTask DisposeAsync() => _sites.DisposeAsync();
 
     [TestMethod]
-    [TestCategory(Tier.Integration)]
     [DataRow(Create, Add, "ZRANGE k# 0 -1", "*1\r\n$3\r\nnew\r\n", false)]
     [DataRow(Create, Add, "ZRANGE k# 0 -1", "*1\r\n$3\r\nnew\r\n", true)]
     [DataRow("INCRBY k# 10;PEXPIRE k# 1000", "INCR k#", "GET k#", "$1\r\n1\r\n", false)]

@@ -8,6 +8,7 @@ namespace Marekvs.Storage.Engine.Tests.Replication;
 
 /// <summary>Consumer groups of which several nodes make and read the same.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class StreamGroupTests
 {
     private const string New = "XREADGROUP GROUP g c STREAMS s >";

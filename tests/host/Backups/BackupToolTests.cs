@@ -14,6 +14,7 @@ namespace Marekvs.Host.Tests.Backups;
 
 /// <summary><c>marekvs backup</c> and <c>marekvs restore</c> with nodes in the test's process.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class BackupToolTests : IDisposable
 {
     private const string First = "20260101T000000Z";

@@ -10,10 +10,10 @@ namespace Marekvs.Host.Tests.Cluster;
 
 /// <summary>What clients of Redis Cluster ask, of a node that can have others and of one that cannot.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class ClusterCommandTests
 {
     [TestMethod]
-    [TestCategory(Tier.Integration)]
     [DataRow("CLUSTER INFO")]
     [DataRow("CLUSTER HELP")]
     [DataRow("CLUSTER KEYSLOT k")]
@@ -147,7 +147,6 @@ public sealed class ClusterCommandTests
     }
 
     [TestMethod]
-    [TestCategory(Tier.Integration)]
     public async Task Three_Nodes_ShareTheSlots()
     {
         await using TestNode first = await StartAsync(1);
@@ -173,7 +172,6 @@ public sealed class ClusterCommandTests
     }
 
     [TestMethod]
-    [TestCategory(Tier.Integration)]
     public async Task Duplicate_Number_TheYoungerRefusesAndSaysWhy()
     {
         await using TestNode first = await StartAsync(7);

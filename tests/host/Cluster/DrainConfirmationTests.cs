@@ -5,6 +5,7 @@ using Marekvs.Testing;
 namespace Marekvs.Host.Tests.Cluster;
 
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class DrainConfirmationTests
 {
     [TestMethod]

@@ -6,10 +6,10 @@ namespace Marekvs.Host.Tests.Cluster;
 
 /// <summary>Commands about whole slots. The tag a lies in slot 15495, and b in 3300.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class SlotTests
 {
     [TestMethod]
-    [TestCategory(Tier.Integration)]
     [DataRow(false)]
     [DataRow(true)]
     public async Task Slots_InSeveralDatabases_AreCountedAndFlushed(bool isOnDisk)

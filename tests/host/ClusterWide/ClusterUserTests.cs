@@ -8,6 +8,7 @@ using static Marekvs.Host.Tests.ClusterWide.SharingNode;
 namespace Marekvs.Host.Tests.ClusterWide;
 
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class ClusterUserTests
 {
     private const string Alice = "CLUSTER ACL SETUSER alice on >old ~* +@all";

@@ -8,6 +8,7 @@ namespace Marekvs.Host.Tests.Connections;
 
 /// <summary>With <c>memory.max</c> alone, client buffers beyond the budget go to disk.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class BufferSpillTests : IAsyncDisposable
 {
     private const int HeapBytes = 16_000_000;
@@ -132,7 +133,6 @@ public sealed class BufferSpillTests : IAsyncDisposable
     }
 
     [TestMethod]
-    [TestCategory(Tier.Integration)]
     [DataRow(false, false)]
     [DataRow(false, true)]
     [DataRow(true, false)]

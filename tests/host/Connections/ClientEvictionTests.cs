@@ -9,6 +9,7 @@ namespace Marekvs.Host.Tests.Connections;
 
 /// <summary>The bound on the memory of all clients together.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class ClientEvictionTests
 {
     private const int Limit = 1_000_000;

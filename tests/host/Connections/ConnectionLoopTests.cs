@@ -5,6 +5,7 @@ using Marekvs.Testing;
 namespace Marekvs.Host.Tests.Connections;
 
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class ConnectionLoopTests
 {
     [TestMethod]

@@ -7,6 +7,7 @@ namespace Marekvs.Host.Tests.Connections;
 
 /// <summary>Clients that do not read what they are sent, or not yet.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class SlowReaderTests
 {
     private const int StalledBytes = 1000;

@@ -13,6 +13,7 @@ namespace Marekvs.Host.Tests.Following;
 
 /// <summary>Nodes under a master that does at the right moment what a real one does seldom.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class FollowingTests : IDisposable
 {
     private const string ReadOnly = "-READONLY You can't write against a read only replica.\r\n";
@@ -150,7 +151,6 @@ public sealed class FollowingTests : IDisposable
     }
 
     [TestMethod]
-    [TestCategory(Tier.Integration)]
     public async Task Master_ThatCopiesAnotherNodeOfTheCluster_IsRefused()
     {
         await using TestNode first = await GossipNode.ServeAsync(1);
@@ -271,7 +271,6 @@ public sealed class FollowingTests : IDisposable
     }
 
     [TestMethod]
-    [TestCategory(Tier.Integration)]
     public async Task ReplicaOf_AtOneNode_HoldsForItsCluster()
     {
         await using TestNode first = await GossipNode.ServeAsync(1);

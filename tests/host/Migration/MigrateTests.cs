@@ -9,6 +9,7 @@ using Marekvs.Testing.Processes;
 namespace Marekvs.Host.Tests.Migration;
 
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class MigrateTests
 {
     private const string Ok = "+OK\r\n";
@@ -17,7 +18,6 @@ public sealed class MigrateTests
     private static readonly string[] Modules = ["keys", "strings", "lists", "hashes", "sets", "zsets", "streams"];
 
     [TestMethod]
-    [TestCategory(Tier.Integration)]
     public async Task Migrate_ToRedisAndBack_MovesEveryTypeAndAnswersAlike()
     {
         using var ports = new ReservedPorts();

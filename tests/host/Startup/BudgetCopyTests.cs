@@ -4,6 +4,7 @@ namespace Marekvs.Host.Tests.Startup;
 
 /// <summary>A budget of 100 on a node that starts from a file copy of its directory.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class BudgetCopyTests : IDisposable
 {
     private const string Granted = "*3";

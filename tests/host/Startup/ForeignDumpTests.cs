@@ -8,6 +8,7 @@ namespace Marekvs.Host.Tests.Startup;
 
 /// <summary>An RDB file that the node did not write is loaded or reported, and never overwritten.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class ForeignDumpTests : IDisposable
 {
     private static readonly byte[] First = HandMadeRdb.With("k", "1");

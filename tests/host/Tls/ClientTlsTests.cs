@@ -11,6 +11,7 @@ using Replies = Marekvs.Testing.Resp;
 namespace Marekvs.Host.Tests.Tls;
 
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class ClientTlsTests : IDisposable
 {
     private readonly TestAuthority _authority = new();
@@ -161,7 +162,6 @@ public sealed class ClientTlsTests : IDisposable
     }
 
     [TestMethod]
-    [TestCategory(Tier.Integration)]
     public async Task Migrate_ToRedis_GoesOnlyToWhomTheNodeTrusts()
     {
         using var ports = new ReservedPorts();

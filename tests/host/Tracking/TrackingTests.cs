@@ -7,12 +7,12 @@ namespace Marekvs.Host.Tests.Tracking;
 
 /// <summary>What the comparison with redis-server does not reach: expiry, bounds, connections that go.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class TrackingTests
 {
     private const string Null = ">2\r\n$10\r\ninvalidate\r\n_\r\n";
 
     [TestMethod]
-    [TestCategory(Tier.Integration)]
     public async Task Set_ByTheReaderItself_IsToldAfterTheReply()
     {
         await using TestNode node = await AclNode.StartAsync();

@@ -4,6 +4,7 @@ using Marekvs.Testing;
 namespace Marekvs.Modules.Tests.Keys;
 
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class EvictionTests : CommandTests
 {
     private const string OutOfMemory = "-OOM command not allowed when used memory > 'maxmemory'.";

@@ -8,6 +8,7 @@ namespace Marekvs.Modules.Tests.Keys;
 
 /// <summary>RENAME of a large collection on a standalone node.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class HeadMoveTests
 {
     private static readonly RunnerSettings Moving =

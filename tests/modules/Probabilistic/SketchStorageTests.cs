@@ -13,6 +13,7 @@ namespace Marekvs.Modules.Tests.Probabilistic;
 
 /// <summary>The records, RDB values and generic commands of all five types.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class SketchStorageTests : SketchTests
 {
     /// <summary>How to create a small key, how to add <c>%</c> to it, and how to read it.</summary>

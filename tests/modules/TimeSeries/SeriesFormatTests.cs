@@ -10,6 +10,7 @@ namespace Marekvs.Modules.Tests.TimeSeries;
 
 /// <summary>Chunks, records and the RDB format, and what they cost.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class SeriesFormatTests
 {
     private static readonly double[] Values = [0, -0.0, 1, 1.5, 20.1, 20.2, -1e15, 9007199254740993, 1e300, double.Epsilon, Math.PI, 0.1f, double.NaN, double.PositiveInfinity];

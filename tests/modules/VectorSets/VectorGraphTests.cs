@@ -9,6 +9,7 @@ namespace Marekvs.Modules.Tests.VectorSets;
 
 /// <summary>The graph follows its key. A search whose beam holds every node must equal a scan, whatever is still pending.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class VectorGraphTests
 {
     private const string Nodes = "hnsw-max-node-uid";
@@ -17,7 +18,6 @@ public sealed class VectorGraphTests
     private readonly Random _random = new(1);
 
     [TestMethod]
-    [TestCategory(Tier.Integration)]
     [DataRow(false)]
     [DataRow(true)]
     public async Task RandomWrites_ThroughCrashes_AreFoundAtOnce_InTheSameGraph(bool isSmall)

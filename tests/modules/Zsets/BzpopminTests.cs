@@ -3,6 +3,7 @@ using Marekvs.Testing;
 namespace Marekvs.Modules.Tests.Zsets;
 
 [TestClass]
+[TestCategory(Tier.Integration)]
 [Covers("BZPOPMAX", "BZMPOP")]
 public sealed class BzpopminTests : ZsetCommandTests
 {

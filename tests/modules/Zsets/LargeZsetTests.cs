@@ -6,6 +6,7 @@ namespace Marekvs.Modules.Tests.Zsets;
 
 /// <summary>Sorted sets larger than memory, compared with a list that is sorted.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class LargeZsetTests : IAsyncDisposable
 {
     private const int Members = 2_000;

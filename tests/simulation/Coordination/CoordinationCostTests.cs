@@ -1,10 +1,12 @@
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Simulation.Tests.Ownership;
+using Marekvs.Testing;
 
 namespace Marekvs.Simulation.Tests.Coordination;
 
 /// <summary>Which nodes a read-modify-write call waits for.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class CoordinationCostTests
 {
     private const string Limiter = "local n = redis.call('INCR', KEYS[1]) if n == 1 then redis.call('EXPIRE', KEYS[1], 60) end return n";

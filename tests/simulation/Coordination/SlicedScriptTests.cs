@@ -2,11 +2,13 @@ using Marekvs.Abstractions.Cluster;
 using Marekvs.Simulation.Tests.Ownership;
 using Marekvs.Simulation.Tests.Reads;
 using Marekvs.Simulation.Tests.Scenarios;
+using Marekvs.Testing;
 
 namespace Marekvs.Simulation.Tests.Coordination;
 
 /// <summary>A script that runs in slices is still serialized with the other read-modify-write commands of its region.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class SlicedScriptTests
 {
     private const string Increment = "local n = (redis.call('GET', KEYS[2]) or 0) + 1 redis.call('SET', KEYS[2], n) return n";

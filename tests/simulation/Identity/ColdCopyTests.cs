@@ -5,6 +5,7 @@ namespace Marekvs.Simulation.Tests.Identity;
 
 /// <summary>A copy of a cleanly stopped node's directory looks like the original, but lacks what the node wrote afterwards.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class ColdCopyTests
 {
     private const string Later = "later";
@@ -12,7 +13,6 @@ public sealed class ColdCopyTests
     public static IEnumerable<(int, int)> Variants => from nodes in (int[])[2, 4] from seed in Enumerable.Range(1, 2) select (nodes, seed);
 
     [TestMethod]
-    [TestCategory(Tier.Integration)]
     [DynamicData(nameof(Variants))]
     public void Copy_ThatStartsAloneAndTakesWrites_LosesNothingThatPeersHave(int nodes, int seed)
     {
@@ -32,7 +32,6 @@ public sealed class ColdCopyTests
     }
 
     [TestMethod]
-    [TestCategory(Tier.Integration)]
     [DynamicData(nameof(Variants))]
     public void Copy_ThatIsStoppedBeforeItMeetsAPeer_LosesNothingThatPeersHave(int nodes, int seed)
     {

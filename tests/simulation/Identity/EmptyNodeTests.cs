@@ -1,10 +1,12 @@
 using Marekvs.Cluster.Gossip.Identity;
 using Marekvs.Cluster.Gossip.Wire;
+using Marekvs.Testing;
 
 namespace Marekvs.Simulation.Tests.Identity;
 
 /// <summary>An empty node never answers for data that it has not seen. Two nodes are fully replicated, four are sharded.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class EmptyNodeTests
 {
     [TestMethod]

@@ -2,11 +2,13 @@ using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Simulation.Tests.Ownership;
 using Marekvs.Storage.Engine.Replication;
+using Marekvs.Testing;
 
 namespace Marekvs.Simulation.Tests.Identity;
 
 /// <summary>A removed node is gone for all nodes, nothing waits for it, and its disk stays out.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class RemovalTests
 {
     [TestMethod]

@@ -17,7 +17,7 @@ public sealed class OwnershipTests
     public void ManySeeds_NothingIsLost_NothingComesBack_NothingStays()
     {
         string? watched = Environment.GetEnvironmentVariable(KeyVariable);
-        int count = TestSize.Of(6, 30, whenLong: 2000);
+        int count = TestSize.Of(2, 30, whenLong: 2000);
         List<string> failures = Seeds.RunNamed(SeedVariable, SeedsVariable, count, seed => MovingRun.Run(seed, watched));
         Assert.IsEmpty(failures, string.Join('\n', failures));
     }

@@ -9,6 +9,7 @@ namespace Marekvs.Simulation.Tests.Reads;
 
 /// <summary>Multi-key reads see transactions whole, and block no writer.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class AtomicReadTests
 {
     /// <summary>Each is applied to all keys of a group in one transaction. Those that remove have a single writer.</summary>
@@ -35,7 +36,6 @@ public sealed class AtomicReadTests
     public void WithoutValidation_ReadsAreFractured() => Assert.StartsWith("fractured", Run(seed: 6, nameof(ReadFault.SkipValidation)));
 
     [TestMethod]
-    [TestCategory(Tier.Integration)]
     public void Repair_OfBusyPartitions_FracturesReadsOnlyIfItOvertakesTheStreams()
     {
         int seed = Enumerable.Range(0, 20).Select(static i => 20 + (30 * i)).FirstOrDefault(

@@ -3,11 +3,13 @@ using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Records;
 using Marekvs.Simulation.Tests.Ownership;
 using Marekvs.Storage.Engine;
+using Marekvs.Testing;
 
 namespace Marekvs.Simulation.Tests.Reads;
 
 /// <summary>Clients of a node that keeps a part hear of all keys.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class EventTests
 {
     private const KeyspaceEvents All = KeyspaceEvents.All | KeyspaceEvents.New | KeyspaceEvents.Keyevent;

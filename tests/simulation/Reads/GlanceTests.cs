@@ -2,11 +2,13 @@ using System.Text;
 using System.Text.RegularExpressions;
 using Marekvs.Cluster.Gossip.Wire;
 using Marekvs.Simulation.Tests.Ownership;
+using Marekvs.Testing;
 
 namespace Marekvs.Simulation.Tests.Reads;
 
 /// <summary>Strings held elsewhere are read and replaced without a fetch, where nobody can tell the difference.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class GlanceTests
 {
     private const int UntilStable = 6000;

@@ -1,10 +1,12 @@
 using Marekvs.Cluster.Gossip.Reads;
 using Marekvs.Cluster.Gossip.Wire;
+using Marekvs.Testing;
 
 namespace Marekvs.Simulation.Tests.Reads;
 
 /// <summary>Keys that are copied in many pieces.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class LargeCopyTests
 {
     private const int Members = 20_000;

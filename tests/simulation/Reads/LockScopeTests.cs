@@ -6,6 +6,7 @@ namespace Marekvs.Simulation.Tests.Reads;
 
 /// <summary>Locks and barriers involve the replicas and the possible writers of their keys, and that is enough.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class LockScopeTests
 {
     private const string CountAll =

@@ -2,12 +2,14 @@ using System.Text;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Hosting;
 using Marekvs.Simulation.Tests.Ownership;
+using Marekvs.Testing;
 using Tags;
 
 namespace Marekvs.Simulation.Tests.Reads;
 
 /// <summary>The example index of the manual, and scatter-gather, on a sharded cluster.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class ModuleQueryTests : IDisposable, IQueryHandler
 {
     private readonly MovingCluster _cluster;

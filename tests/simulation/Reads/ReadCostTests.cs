@@ -1,11 +1,13 @@
 using Marekvs.Abstractions;
 using Marekvs.Cluster.Gossip.Wire;
 using Marekvs.Simulation.Tests.Ownership;
+using Marekvs.Testing;
 
 namespace Marekvs.Simulation.Tests.Reads;
 
 /// <summary>Counts the messages and round trips of reads and locks, and whom they wait for.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class ReadCostTests
 {
     /// <summary>One step to take the request, and one for each direction.</summary>

@@ -4,6 +4,7 @@ namespace Marekvs.Simulation.Tests.Reads;
 
 /// <summary>Nodes that hold a part serve every key, whatever happens to connections and nodes.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class ReadThroughTests
 {
     private const string SeedVariable = "MAREKVS_SIM_READS_SEED";

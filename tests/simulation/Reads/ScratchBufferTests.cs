@@ -2,11 +2,13 @@ using System.Reflection;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Cluster.Gossip.Wire;
+using Marekvs.Testing;
 
 namespace Marekvs.Simulation.Tests.Reads;
 
 /// <summary>Reusable buffers exist per peer and per thread, outside every budget. So none may keep the size of its last message.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class ScratchBufferTests
 {
     private const BindingFlags Fields = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic;

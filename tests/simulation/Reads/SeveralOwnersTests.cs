@@ -1,11 +1,13 @@
 using Marekvs.Cluster.Gossip.Reads;
 using Marekvs.Cluster.Gossip.Wire;
+using Marekvs.Testing;
 
 namespace Marekvs.Simulation.Tests.Reads;
 
 /// <summary>Calls with keys of several owners, on three nodes with one copy of each key. Each story is told right, and
 /// goes wrong with a planted mistake.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class SeveralOwnersTests
 {
     /// <summary>Adds one to both keys, in a way that loses counts unless it has them to itself.</summary>

@@ -1,11 +1,13 @@
 using Marekvs.Cluster.Gossip.Reads;
 using Marekvs.Cluster.Gossip.Wire;
 using Marekvs.Simulation.Tests.Ownership;
+using Marekvs.Testing;
 
 namespace Marekvs.Simulation.Tests.Reads;
 
 /// <summary>KEYS, SCAN, DBSIZE and RANDOMKEY tell of the whole cluster at nodes that keep a part.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class SurveyTests
 {
     private const string DeleteByScan =

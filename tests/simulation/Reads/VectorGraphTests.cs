@@ -7,6 +7,7 @@ namespace Marekvs.Simulation.Tests.Reads;
 
 /// <summary>Each holder of a large vector set keeps its own graph, however the elements reach it.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class VectorGraphTests : IDisposable
 {
     private readonly Dictionary<SimulatedNode, VectorIndexer> _indexers = [];

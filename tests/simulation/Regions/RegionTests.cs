@@ -9,6 +9,7 @@ namespace Marekvs.Simulation.Tests.Regions;
 
 /// <summary>Placement, joins and drains with several regions.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class RegionTests : IDisposable
 {
     private MovingCluster _cluster = new(MovingOptions.Hasty() with { RetainBytes = 0 }, replicas: 2) { StepMilliseconds = 25 };

@@ -1,9 +1,11 @@
 using Marekvs.Cluster.Gossip.Replication;
+using Marekvs.Testing;
 
 namespace Marekvs.Simulation.Tests.Scenarios;
 
 /// <summary>Nodes that are away while others write, forget tombstones, or wait for deadlines.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class AbsenceTests
 {
     [TestMethod]

@@ -6,6 +6,7 @@ namespace Marekvs.Simulation.Tests.Scenarios;
 
 /// <summary>Clocks that do not agree.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class ClockTests
 {
     private const int Entries = 10_000;
@@ -33,7 +34,6 @@ public sealed class ClockTests
 
     /// <summary>All add in one moment, of which one clock says that it is three seconds ago.</summary>
     [TestMethod]
-    [TestCategory(Tier.Integration)]
     [DataRow(Delivery.Stream)]
     [DataRow(Delivery.Exchange)]
     [DataRow(Delivery.Unreliable)]

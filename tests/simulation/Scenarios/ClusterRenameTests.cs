@@ -9,6 +9,7 @@ namespace Marekvs.Simulation.Tests.Scenarios;
 
 /// <summary>RENAME of a large key within a partition: one record, and repair for a replica that cannot apply it.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class ClusterRenameTests
 {
     private const int Size = 300;
@@ -81,7 +82,6 @@ public sealed class ClusterRenameTests
     }
 
     [TestMethod]
-    [TestCategory(Tier.Integration)]
     [DataRow("SADD {t}a late 7", "7 late", Size)]
     [DataRow("SREM {t}a 7", "", Size)]
     [DataRow("DEL {t}a", "", Size)]
@@ -287,7 +287,6 @@ public sealed class ClusterRenameTests
     }
 
     [TestMethod]
-    [TestCategory(Tier.Integration)]
     [DataRow("RENAME {t}a {t}b", true, 0, Size)]
     [DataRow("DEL {t}b; RENAME {t}a {t}b; EXPIRE {t}b 100; SET other 1", true, 0, Size)]
     [DataRow("SREM {t}a 7; SADD {t}a x; SREM {t}a x; RENAME {t}a {t}b; SADD {t}b y z; SADD {t}a new", true, 1, Size + 1)]
@@ -471,7 +470,6 @@ public sealed class ClusterRenameTests
 
     /// <summary>The node that is away keeps the acknowledgements from being forgotten, and has claimed one of their entries.</summary>
     [TestMethod]
-    [TestCategory(Tier.Integration)]
     [DataRow("XACK {t}a g 1-0 2-0", "RENAME {t}a {t}b", false)]
     [DataRow("XACK {t}a g 1-0 2-0", "RENAME {t}a {t}b", true)]
     [DataRow("DBSIZE", "XACK {t}a g 1-0 2-0; RENAME {t}a {t}b", false)]

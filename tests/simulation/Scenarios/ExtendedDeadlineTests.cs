@@ -5,6 +5,7 @@ namespace Marekvs.Simulation.Tests.Scenarios;
 
 /// <summary>A TTL is extended in time while C is away, and A writes after the old expiry time. C gets that write first.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class ExtendedDeadlineTests
 {
     private static readonly Story[] Stories =
@@ -23,7 +24,6 @@ public sealed class ExtendedDeadlineTests
     ];
 
     [TestMethod]
-    [TestCategory(Tier.Integration)]
     [DataRow(Delivery.Stream, false, false)]
     [DataRow(Delivery.Stream, true, false)]
     [DataRow(Delivery.Stream, false, true)]

@@ -1,7 +1,10 @@
+using Marekvs.Testing;
+
 namespace Marekvs.Simulation.Tests.Scenarios;
 
 /// <summary>Fields whose own deadline was cancelled in time by a node that others have yet to hear.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class FieldDeadlineTests
 {
     /// <summary>C believes that fields have ended. It shows them no more, but who reads there, or writes something

@@ -1,7 +1,10 @@
+using Marekvs.Testing;
+
 namespace Marekvs.Simulation.Tests.Scenarios;
 
 /// <summary>Keys that have ended, as far as a node knows, while others are yet to be heard.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class KeyDeadlineTests
 {
     private static readonly string[] Reads =

@@ -2,11 +2,13 @@ using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
 using Marekvs.Cluster.Gossip.Wire;
+using Marekvs.Testing;
 
 namespace Marekvs.Simulation.Tests.Scenarios;
 
 /// <summary>Messages of the past.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class LateMessageTests
 {
     private const int Toggles = 1000;

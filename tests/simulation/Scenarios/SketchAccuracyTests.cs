@@ -6,6 +6,7 @@ namespace Marekvs.Simulation.Tests.Scenarios;
 /// <summary>Measured against configured error rates. Each key gets the same items from one node, or a third of them from each side of a
 /// network partition. docs/probabilistic.md has the figures, which the tests print.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class SketchAccuracyTests
 {
     private const int Probes = 20_000;
@@ -14,7 +15,6 @@ public sealed class SketchAccuracyTests
 
     /// <summary>A sub-filter that the sides have filled n times has the error rate (1 - e^(-0.725 n))^8: 11.8% for 2, and 38.1% for 3.</summary>
     [TestMethod]
-    [TestCategory(Tier.Integration)]
     [DataRow("BF.RESERVE K 0.01 6000 NONSCALING", 6000, 0.012, 0.012)]
     [DataRow("BF.RESERVE K 0.01 6000", 6000, 0.01, 0.01)]
     [DataRow("BF.RESERVE K 0.01 3000", 6000, 0.01, 0.13)]

@@ -9,6 +9,7 @@ namespace Marekvs.Simulation.Tests.Scenarios;
 
 /// <summary>What concurrent writes leave in filters and sketches. Each test covers all types, since a cluster takes long to start.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class SketchMergeTests
 {
     [TestMethod]

@@ -7,6 +7,7 @@ namespace Marekvs.Simulation.Tests.Scenarios;
 
 /// <summary>Commands that remove more counters than one call may reset.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class SlicedDeleteTests
 {
     [TestMethod]
@@ -37,7 +38,6 @@ public sealed class SlicedDeleteTests
     }
 
     [TestMethod]
-    [TestCategory(Tier.Integration)]
     [DataRow("SET z new", false)]
     [DataRow("SET z new", true)]
     [DataRow("MSET % z new", true)]
@@ -61,7 +61,6 @@ public sealed class SlicedDeleteTests
 
     /// <summary>The node that is cut off keeps the others from reaping the key.</summary>
     [TestMethod]
-    [TestCategory(Tier.Integration)]
     [DataRow(false)]
     [DataRow(true)]
     public void Write_ToAnExpiredKey_ResetsEveryCounterInSteps(bool isProlongedUnheard)
@@ -141,7 +140,6 @@ public sealed class SlicedDeleteTests
 
     /// <summary>A node that is down keeps the resets from becoming stable. The command outlasts its lease.</summary>
     [TestMethod]
-    [TestCategory(Tier.Integration)]
     [DataRow("DEL K", true)]
     [DataRow("RENAME K other", false)]
     public void Delete_AtANodeThatOnlyCachesTheKey_KeepsFewTombstones(string command, bool isNodeDown)

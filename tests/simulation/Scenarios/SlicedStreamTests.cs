@@ -1,9 +1,11 @@
 using Marekvs.Simulation.Tests.Reads;
+using Marekvs.Testing;
 
 namespace Marekvs.Simulation.Tests.Scenarios;
 
 /// <summary>Consumer group commands that run in slices, here because the group has a long name.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class SlicedStreamTests
 {
     private const int Entries = 100;

@@ -1,11 +1,13 @@
 using Marekvs.Abstractions;
 using Marekvs.Simulation.Tests.Ownership;
 using Marekvs.Simulation.Tests.Reads;
+using Marekvs.Testing;
 
 namespace Marekvs.Simulation.Tests.Scenarios;
 
 /// <summary>A long string that is renamed while peers write, or repaired. A command whose client does not run advances one slice per tick.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class SlicedStringTests
 {
     private static readonly string Text = new Random(1).GetString("abcdefghijklmnopqrstuvwxyz", 400_000);

@@ -1,9 +1,11 @@
 using Marekvs.Simulation.Tests.Reads;
+using Marekvs.Testing;
 
 namespace Marekvs.Simulation.Tests.Scenarios;
 
 /// <summary>A transaction that does not fit in memory, while peers write. It advances one slice per tick.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class SlicedTransactionTests : IDisposable
 {
     /// <summary>Its changes exceed the memory for data that <see cref="Shrink"/> leaves.</summary>
