@@ -64,16 +64,18 @@ public static class Limits
     /// <summary>A batch on its way to the store is committed at about this size.</summary>
     public const int BatchBytes = 512 * 1024;
 
-    /// <summary>A collection that takes more memory to rewrite, or more than <see cref="WorkingBytes"/>, is <see cref="Records.Key.IsLarge"/>.</summary>
+    /// <summary>A <see cref="Records.ResultBuilder"/> builds a collection in the background if it takes more memory to
+    /// write than this, or than <see cref="WorkingBytes"/>.</summary>
     public const int LargeKeyBytes = 4 * 1024 * 1024;
 
     /// <summary>The same in a cluster.</summary>
     public const int LargeKeyBytesInCluster = 32 * 1024 * 1024;
 
-    /// <summary>A longer value, or one longer than <see cref="WorkingBytes"/>, <see cref="Records.Key.NeedsParts"/>.</summary>
+    /// <summary>The same for a result that is one value.</summary>
     public const int LargeValueBytes = 32 * 1024 * 1024;
 
-    /// <summary>Repair, and a command that runs in slices, read and write a long value in parts of this size.</summary>
+    /// <summary>Repair and <see cref="Records.ResultBuilder.Append"/> move a long value in parts of this size.
+    /// </summary>
     public const int ValuePartBytes = 4 * ValuePageBytes;
 
     /// <summary>The parts of a value that repair has begun to bring are discarded if no more arrive for so long.</summary>
@@ -81,12 +83,6 @@ public static class Limits
 
     /// <summary>A longer value is written in the RDB format page by page, without being loaded.</summary>
     public const int DumpedWholeBytesMax = 256 * 1024;
-
-    /// <summary>Elements from which a trim runs in slices if it cannot write a range tombstone.</summary>
-    public const int SlicedTrimElementsMin = 4096;
-
-    /// <summary>Handlers of sliced commands that run at once, each on its own thread.</summary>
-    public const int SlicedHandlersMax = 4;
 
     /// <summary>Pushed bytes (MONITOR lines, messages) that may wait for one connection whose class has no bound set.
     /// </summary>
@@ -209,7 +205,7 @@ public static class Limits
     /// <summary>A backup consists of a full copy and its increments, at most this many in all.</summary>
     public const int BackupLayersMax = 8;
 
-    /// <summary>How long a backup may hold up repair and sliced commands, while the nodes agree on its cut.</summary>
+    /// <summary>How long a backup may hold up repair and large results, while the nodes agree on its cut.</summary>
     public const int BackupCutSeconds = 30;
 
     /// <summary>Elements that a negative count of SRANDMEMBER or a similar command may ask for.</summary>

@@ -82,9 +82,6 @@ public sealed class CommandSpec
     /// <summary>Which calls the owner of their keys runs, where there are several nodes; null when none has to be.</summary>
     public CommandRouting? Routing { get; private set; }
 
-    /// <summary>When the engine may run it in slices.</summary>
-    public Slicing Slicing { get; private set; }
-
     /// <summary>Brings what a call needs from other nodes before it runs; null when it never needs any.</summary>
     public CallPreparation? Preparation { get; private set; }
 
@@ -116,10 +113,6 @@ public sealed class CommandSpec
     /// <summary>Whether a call is a <see cref="Blind"/> write.</summary>
     /// <param name="args">The whole command; the arity fits.</param>
     public bool IsBlindWrite(CommandArgs args) => _isBlindWrite?.Invoke(args) == true;
-
-    /// <summary>The same descriptor for a command that the engine may run in slices.</summary>
-    /// <param name="slicing">When it may.</param>
-    public CommandSpec Sliced(Slicing slicing) => With(row => row.Slicing = slicing);
 
     /// <summary>The same row for a command that may have to wait for other nodes before it runs.</summary>
     /// <param name="preparation">Begins to bring what a call lacks.</param>

@@ -50,9 +50,6 @@ public readonly ref struct Key
     /// <summary>Unix milliseconds when the key expires, or <see cref="Cell.NoDeadline"/>.</summary>
     public long Deadline => _call.DeadlineOf(this);
 
-    /// <summary>Whether the key is a collection too large to rewrite in one step: see <see cref="KeyspaceCall.TryRunInSlices"/>.</summary>
-    public bool IsLarge => _call.IsLarge(this);
-
     /// <summary>See <see cref="KeyspaceCall.RenewDot"/>.</summary>
     public void RenewDot() => _call.RenewDot();
 
@@ -107,13 +104,6 @@ public readonly ref struct Key
     public bool Put(RecordKind kind, ReadOnlySpan<byte> element, ReadOnlySpan<byte> payload, PutOptions options = default)
         => _call.Put(this, kind, element, payload, options);
 
-    /// <summary>As <see cref="Put"/>, for an element that the command has found. If the command runs in slices and another node
-    /// removes the element meanwhile, it stays removed.</summary>
-    /// <param name="kind">Its record kind.</param>
-    /// <param name="element">Its name.</param>
-    /// <param name="payload">The value; copied.</param>
-    public void Update(RecordKind kind, ReadOnlySpan<byte> element, ReadOnlySpan<byte> payload) => _call.Update(this, kind, element, payload);
-
     /// <summary>
     /// Writes bytes into a long value at the cost of these bytes; zeros fill a gap behind its end. The value keeps its dot
     /// and its time to live, so whoever replaces or removes it elsewhere at the same time takes the change along.
@@ -125,20 +115,6 @@ public readonly ref struct Key
     /// <returns>False when nothing was done, as with short values: <see cref="Put"/> the whole.</returns>
     public bool TryPatch(RecordKind kind, int offset, ReadOnlySpan<byte> bytes, PatchKind meaning) =>
         _call.TryPatch(this, kind, offset, bytes, meaning);
-
-    /// <summary>Whether a new value of this key is too long for one journal entry, and <see cref="PutPart"/> can write it in a command that
-    /// runs in slices: see <see cref="KeyspaceCall.TryRunInSlices"/>. So does <see cref="CopyTo"/>.</summary>
-    /// <param name="kind">The record kind of a single-record type.</param>
-    /// <param name="length">The length of the value.</param>
-    public bool NeedsParts(RecordKind kind, int length) => _call.NeedsParts(this, kind, length);
-
-    /// <summary>Writes the next part of a value that <see cref="NeedsParts"/>, in a command that runs in slices. The part at offset 0 replaces
-    /// the key's content and its time to live. The others must follow it in order, before the command writes another value.</summary>
-    /// <param name="kind">The record kind of a single-record type.</param>
-    /// <param name="offset">The position of the part.</param>
-    /// <param name="part">About <see cref="Limits.ValuePartBytes"/>; copied.</param>
-    /// <param name="length">The length of the whole value.</param>
-    public void PutPart(RecordKind kind, int offset, ReadOnlySpan<byte> part, int length) => _call.PutPart(this, kind, offset, part, length);
 
     /// <summary>Adds to an element's counter; creates it when absent.</summary>
     /// <param name="kind">Its record kind, a dotted cell.</param>
@@ -177,13 +153,6 @@ public readonly ref struct Key
     /// <param name="ranks">The elements, all of which exist.</param>
     public void RemoveRange(RecordKind kind, ElementRange ranks) => RangeRemoval.ByRank(_call, this, kind, ranks);
 
-    /// <summary>Removes the elements between two names, with a range tombstone even if the command runs in slices. It then also removes
-    /// what other nodes add to the range meanwhile, and its own reads still see the elements.</summary>
-    /// <param name="kind">A record kind, or the kind of an index, that <see cref="RecordKind.HasRanges"/>.</param>
-    /// <param name="from">The first name, inclusive; empty for the beginning.</param>
-    /// <param name="to">The last name, exclusive; empty for the end.</param>
-    public void ClearRange(RecordKind kind, ReadOnlySpan<byte> from, ReadOnlySpan<byte> to) => _call.ClearRange(this, kind, from, to);
-
     /// <summary>
     /// Changes what an element says without making it anew: it keeps the dot it came under, so whoever removes it
     /// elsewhere at the same time has removed it for good.
@@ -213,6 +182,10 @@ public readonly ref struct Key
     /// <returns>True when it was seen to exist.</returns>
     public bool Discard() => _call.Discard(this);
 
+    /// <summary>Starts to build new content for the key. Outside a transaction or script, it may be of any size.
+    /// </summary>
+    public ResultBuilder Replace() => _call.Replace(this);
+
     /// <summary>Sets or takes away the time to live of an existing key.</summary>
     /// <param name="deadline">Unix milliseconds, or <see cref="Cell.NoDeadline"/>.</param>
     public void SetDeadline(long deadline) => _call.SetDeadline(this, deadline);
@@ -233,9 +206,9 @@ public readonly ref struct Key
     /// <param name="destination">Another key, without content.</param>
     public void MoveTo(Key destination) => _call.Move(this, destination);
 
-    /// <summary>Renames a large collection or value in constant time. A cluster can do so only within a partition.</summary>
+    /// <summary>Renames a large collection or value in constant time, which only a standalone node can do.</summary>
     /// <param name="destination">Another key of the same database; its content is replaced.</param>
-    /// <returns>False if nothing was done: use <see cref="MoveTo"/>.</returns>
+    /// <returns>False if nothing was done: use <see cref="ResultBuilder.MoveFrom"/>.</returns>
     public bool TryRename(Key destination) => _call.TryRename(this, destination);
 
     /// <summary>Walks elements in the order of their kind, which is the byte order of their names or of hashes of them.

@@ -83,9 +83,6 @@ public sealed class KeyType
     /// <summary>Called by RENAME and RENAMENX before they move a key of the type, or null.</summary>
     public RenameObserver? OnRename { get; init; }
 
-    /// <summary>Where a transaction or script that writes such a key may run in slices. Elsewhere it runs in memory.</summary>
-    public Staging Staging { get; init; }
-
     /// <summary>The kind whose elements are counted and make the key exist.</summary>
     public RecordKind Kind => Kinds[0];
 }

@@ -133,34 +133,6 @@ public abstract class KeyspaceCall
     /// <summary>Whether the handler may take long or wait for the disk, as it may after <see cref="RunElsewhere"/>.</summary>
     public virtual bool MayBlock => true;
 
-    /// <summary>Whether the handler runs as a result of <see cref="TryRunInSlices"/>.</summary>
-    public virtual bool IsSliced => false;
-
-    /// <summary>Reserves the keys of a write command and runs its handler again in the background, in bounded memory.</summary>
-    /// <remarks>In that run, reads never miss and do not see the command's own writes. Writes go to a redo file, which is applied in
-    /// bounded journal entries after the handler returns; their return values are meaningless. Peers may change a key between two
-    /// reads, and a delete spares what they write after it, so delete a destination before reading the sources. After a crash the
-    /// file is applied again, so increment only an element that the command has put or removed. Its scratch files are deleted
-    /// when the handler returns.</remarks>
-    /// <returns>True if the handler must return at once; its reply is ignored. False in the sliced run itself, and in a
-    /// transaction or script that has to run in memory.</returns>
-    public virtual bool TryRunInSlices() => false;
-
-    /// <summary>Makes this sliced run only a preparation: once its writes are applied, its reply is discarded, and the command runs again as
-    /// an ordinary call. Other commands may run in between.</summary>
-    public virtual void RunAgainAfterSlices() => throw new InvariantException("only a sliced run prepares a command");
-
-    /// <summary>Whether the handler runs as a result of <see cref="RunAgainAfterSlices"/>.</summary>
-    public virtual bool HasRunInSlices => false;
-
-    /// <summary>Whether <see cref="Key.Discard"/> should run in slices: in a cluster, it resets each counter of a collection by name.</summary>
-    /// <param name="key">The key.</param>
-    public virtual bool IsCostlyToDiscard(Key key) => false;
-
-    /// <summary>See <see cref="Key.IsLarge"/>.</summary>
-    /// <param name="key">The key.</param>
-    public virtual bool IsLarge(Key key) => false;
-
     /// <summary>Takes a newer <see cref="Dot"/>.</summary>
     public abstract void RenewDot();
 
@@ -181,7 +153,7 @@ public abstract class KeyspaceCall
     /// in a transaction or script. No ACL rule is checked, and a remote key is fetched.</summary>
     /// <param name="name">The key's name.</param>
     /// <param name="key">The key.</param>
-    /// <returns>False if the call has to run again with one more lock, or runs in slices. Treat the key as absent.</returns>
+    /// <returns>False if the call has to run again with one more lock. Treat the key as absent.</returns>
     public virtual bool TryOpenUnnamed(ReadOnlySpan<byte> name, out Key key)
     {
         key = default;
@@ -275,34 +247,12 @@ public abstract class KeyspaceCall
     public virtual bool TryPatch(Key key, RecordKind kind, int offset, ReadOnlySpan<byte> bytes, PatchKind meaning) =>
         false;
 
-    /// <summary>See <see cref="Key.NeedsParts"/>.</summary>
-    /// <param name="key">The key.</param>
-    /// <param name="kind">The record kind.</param>
-    /// <param name="length">The length of the value.</param>
-    public virtual bool NeedsParts(Key key, RecordKind kind, int length) => false;
-
-    /// <summary>See <see cref="Key.PutPart"/>.</summary>
-    /// <param name="key">The key.</param>
-    /// <param name="kind">The record kind.</param>
-    /// <param name="offset">The position of the part.</param>
-    /// <param name="part">The part.</param>
-    /// <param name="length">The length of the whole value.</param>
-    public virtual void PutPart(Key key, RecordKind kind, int offset, ReadOnlySpan<byte> part, int length) =>
-        throw new InvalidOperationException("Only a command that runs in slices writes a value in parts.");
-
     /// <summary>See <see cref="Key.Increment"/>.</summary>
     /// <param name="key">The key.</param>
     /// <param name="kind">The record kind.</param>
     /// <param name="element">The element's name.</param>
     /// <param name="amount">What is added.</param>
     public abstract void Increment(Key key, RecordKind kind, ReadOnlySpan<byte> element, CounterSum amount);
-
-    /// <summary>See <see cref="Key.Update"/>.</summary>
-    /// <param name="key">The key.</param>
-    /// <param name="kind">The record kind.</param>
-    /// <param name="element">The element's name.</param>
-    /// <param name="payload">The value.</param>
-    public virtual void Update(Key key, RecordKind kind, ReadOnlySpan<byte> element, ReadOnlySpan<byte> payload) => Put(key, kind, element, payload, default);
 
     /// <summary>See <see cref="Key.Remove"/>.</summary>
     /// <param name="key">The key.</param>
@@ -322,22 +272,8 @@ public abstract class KeyspaceCall
     /// <param name="walk">Stands on the element.</param>
     public abstract void RemoveAt(Key key, RecordKind kind, ElementCursor walk);
 
-    /// <summary>See <see cref="Key.ClearRange"/>.</summary>
-    /// <param name="key">The key.</param>
-    /// <param name="kind">The kind or index whose order the range follows.</param>
-    /// <param name="from">The first name, inclusive.</param>
-    /// <param name="to">The last name, exclusive.</param>
-    public virtual void ClearRange(Key key, RecordKind kind, ReadOnlySpan<byte> from, ReadOnlySpan<byte> to) => key.RemoveRange(kind, from, to);
-
     /// <summary>Whether the call lacks data, so that it will be rolled back and run again.</summary>
     public virtual bool HasMissed => false;
-
-    /// <summary>Called by a <see cref="WriteMeter"/> that was denied slices.</summary>
-    /// <param name="bytes">Its estimate so far.</param>
-    /// <exception cref="InsufficientMemoryException">The call is rolled back, to run in slices as a whole.</exception>
-    protected internal virtual void CheckWrites(long bytes)
-    {
-    }
 
     /// <summary>The number of elements from which <see cref="WriteRangeTombstone"/> is used to remove a range.</summary>
     /// <param name="key">The key.</param>
@@ -375,6 +311,11 @@ public abstract class KeyspaceCall
     /// <param name="key">The key.</param>
     public virtual bool Discard(Key key) => Delete(key);
 
+    /// <summary>See <see cref="Key.Replace"/>.</summary>
+    /// <param name="key">The key.</param>
+    public virtual ResultBuilder Replace(Key key) =>
+        throw new InvariantException("only a write command with keys replaces a key");
+
     /// <summary>See <see cref="Key.SetDeadline"/>.</summary>
     /// <param name="key">The key.</param>
     /// <param name="deadline">Unix milliseconds, or <see cref="Cell.NoDeadline"/>.</param>
@@ -397,7 +338,8 @@ public abstract class KeyspaceCall
     /// <param name="destination">Another key.</param>
     public virtual bool TryRename(Key source, Key destination) => false;
 
-    /// <summary>Tells a <see cref="RecordKind.Copy"/> that the same call deletes the source. False in a command that runs in slices.</summary>
+    /// <summary>Tells a <see cref="RecordKind.Copy"/> that the same call deletes the source.
+    /// False while a large result is built in the background.</summary>
     public bool IsMoving { get; private set; }
 
     /// <summary>See <see cref="Key.MoveTo"/>.</summary>

@@ -42,6 +42,6 @@ public sealed class Operand
     /// <summary>Walks the elements. Those of an intermediate result come in a <see cref="ScoredCursor"/>.</summary>
     public ElementCursor Walk() => _readRun?.Invoke() ?? (Type is null ? SortedElements.None : Key.Scan(Type.Kind));
 
-    /// <summary>The handle of a sliced command holds no data, and has to notice that its key has vanished.</summary>
-    internal void Release() => _handle = HeldBytes > 0 && _call is { IsSliced: false } ? null : _handle;
+    /// <summary>Drops the handle of a key that holds memory.</summary>
+    internal void Release() => _handle = HeldBytes > 0 ? null : _handle;
 }

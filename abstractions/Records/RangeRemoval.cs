@@ -47,7 +47,7 @@ internal static class RangeRemoval
         return threshold <= key.CountOf(kind) && call.HasMissed ? 0 : RemoveEach(key, kind, key.Scan(kind, from), to, long.MaxValue);
     }
 
-    public static bool IsBefore(ElementCursor walk, ReadOnlySpan<byte> end) => end.IsEmpty || walk.Element.SequenceCompareTo(end) < 0;
+    private static bool IsBefore(ElementCursor walk, ReadOnlySpan<byte> end) => end.IsEmpty || walk.Element.SequenceCompareTo(end) < 0;
 
     /// <returns>Null if the element is not in memory, in which case the call runs again.</returns>
     private static byte[]? NameAt(ElementCursor walk, ReadOnlySpan<byte> before = default) =>

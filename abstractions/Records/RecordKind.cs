@@ -55,14 +55,6 @@ public sealed class RecordKind
     /// the later one.</summary>
     public RecordCopy? Copy { get; init; }
 
-    /// <summary>Whether a rename in a cluster may keep the payloads and only change their dots, although the kind has a
-    /// <see cref="Copy"/>. See <see cref="Key.TryRename"/>.</summary>
-    public bool IsMovable { get; init; }
-
-    /// <summary>The same for a kind with one record per key, which has no name. Before such a rename, <see cref="Copy"/> is called with
-    /// the source as its destination.</summary>
-    public bool IsRenewed { get; init; }
-
     /// <summary>Whether its records count only beside a record of another, independent kind of the type, which has to be written first.
     /// Alone they do not make the key exist, so a delete wins over concurrent writes of this kind. The keyspace drops such leftovers.
     /// Not for the first kind of a type, and not for counters.</summary>

@@ -19,15 +19,15 @@ public interface ISnapshotSource
     /// <returns>See <see cref="ISharedMap.Change"/>.</returns>
     Task AddMissingAsync(string map, IReadOnlyDictionary<byte[], byte[]> entries);
 
-    /// <summary>Takes a snapshot, and blocks while a checkpoint or a sliced command runs. One may be open at a time.</summary>
+    /// <summary>Takes a snapshot, and blocks while a checkpoint runs. One may be open at a time.</summary>
     /// <param name="partitions">The partitions to copy; none if the node only takes part in the cut.</param>
     /// <param name="cancellation">Ends the wait.</param>
-    /// <exception cref="IOException">The node no longer holds them, or a sliced command is stalled.</exception>
+    /// <exception cref="IOException">The node no longer holds them.</exception>
     IPartitionSnapshot Open(PartitionSet partitions, CancellationToken cancellation);
 }
 
 /// <summary>The store's rows for some partitions, and the journal entries that bring them to a cut. Until the cut is made, repair and
-/// sliced commands wait. Calls must not overlap.</summary>
+/// large results wait. Calls must not overlap.</summary>
 public interface IPartitionSnapshot : IDisposable
 {
     /// <summary>The earliest cut that includes all that the rows contain.</summary>
