@@ -68,11 +68,14 @@ public static class Limits
     /// write than this, or than <see cref="WorkingBytes"/>.</summary>
     public const int LargeKeyBytes = 4 * 1024 * 1024;
 
-    /// <summary>The same in a cluster.</summary>
-    public const int LargeKeyBytesInCluster = 32 * 1024 * 1024;
+    /// <summary>A result that takes more memory, or more than <see cref="WorkingBytes"/>, is built in the background.</summary>
+    public const int LargeResultBytes = 32 * 1024 * 1024;
 
-    /// <summary>The same for a result that is one value.</summary>
-    public const int LargeValueBytes = 32 * 1024 * 1024;
+    /// <summary>Large results that are built at once, each on its own thread.</summary>
+    public const int BuildsMax = 4;
+
+    /// <summary>A node deletes another node's unpublished result when that has not grown for so long.</summary>
+    public const int AbandonedResultMilliseconds = 3_600_000;
 
     /// <summary>Repair and <see cref="Records.ResultBuilder.Append"/> move a long value in parts of this size.
     /// </summary>
@@ -573,10 +576,6 @@ public static class Limits
 
     /// <summary>The number of elements from which a trim is written as one range tombstone.</summary>
     public const int RangeTombstoneElementsMin = 2048;
-
-    /// <summary>How long no peer must have written a collection for its counters to be trimmed with a range tombstone. A concurrent write
-    /// makes replicas refuse that, and repair the whole key.</summary>
-    public const int CounterTrimQuietMilliseconds = 2000;
 
     /// <summary>Expiry takes a quarter of one thread's time, and all of it while keys on disk are overdue by more than this.</summary>
     public const int ExpiryLagMilliseconds = 5000;

@@ -422,18 +422,17 @@ public sealed class Cell
         }
     }
 
-    /// <summary>Drops what a clear vector covers: everything the deleter of the whole key had seen. A final removal goes on
-    /// hiding what the deleter had not seen either.</summary>
+    /// <summary>Drops what a clear vector covers: everything the deleter of the whole key had seen. A counter slot with a later
+    /// increment stays whole until its reset arrives. A final removal goes on hiding what the deleter had not seen either.</summary>
     /// <param name="clear">The clear vector.</param>
     /// <param name="withCounters">Also drop slots whose generation began within the vector, increments it has not
     /// seen included: the rule of FLUSHALL.</param>
     public void Clear(VersionVector clear, bool withCounters = false)
     {
         ArgumentNullException.ThrowIfNull(clear);
-        if (withCounters)
-        {
-            _slots.RemoveAll(slot => clear.Covers(new Dot(slot.Generation, slot.Origin)));
-        }
+        _slots.RemoveAll(slot => withCounters
+            ? clear.Covers(new Dot(slot.Generation, slot.Origin))
+            : slot.IsPresent && clear.Covers(new Dot(slot.Updated, slot.Origin)));
 
         _dots.RemoveAll(dot => dot.State != DotState.Final && clear.Covers(dot.Dot));
         _deadlines.RemoveAll(entry => clear.Covers(new Dot(entry.Stamp, entry.Origin)));

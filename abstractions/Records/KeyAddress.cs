@@ -18,7 +18,7 @@ public static class KeyAddress
     {
         while (StoredName.IsMarked(name))
         {
-            name = name[StoredName.PrefixBytes..];
+            name = StoredName.ForClients(name);
         }
 
         int open = name.IndexOf((byte)'{');

@@ -8,6 +8,7 @@ namespace Marekvs.Abstractions.Records;
 /// first:
 /// <code>
 /// F5 D8 C1 2E 9B FF | space u16, big-endian | what clients call it
+/// F5 D8 C1 2E 9B FF | 00 00 | F6 or F7 | space u16 | node u16 | timestamp u64 | a client's name      a hidden key
 /// </code>
 /// </summary>
 /// <remarks>
@@ -20,6 +21,9 @@ public static class StoredName
     /// <summary>Bytes before the client's name in a space other than 0.</summary>
     public const int PrefixBytes = 8;
 
+    /// <summary>Bytes before the client's name in the name of a hidden key.</summary>
+    public const int HiddenPrefixBytes = 21;
+
     /// <summary>Spaces that there can be.</summary>
     public const int Spaces = ushort.MaxValue + 1;
 
@@ -30,15 +34,22 @@ public static class StoredName
     public static bool IsMarked(ReadOnlySpan<byte> name) =>
         name.Length >= PrefixBytes && name[0] == 0xF5 && name.StartsWith(Mark);
 
+    /// <summary>Whether a name is that of a hidden key, which the engine keeps beside a client's key and no client sees.
+    /// </summary>
+    /// <param name="stored">The name under which it is stored.</param>
+    public static bool IsHidden(ReadOnlySpan<byte> stored) =>
+        IsMarked(stored) && stored.Length >= HiddenPrefixBytes && stored[Mark.Length..] is [0, 0, 0xF6 or 0xF7, ..];
+
     /// <summary>The space of a stored key.</summary>
     /// <param name="stored">The name under which it is stored.</param>
-    public static int SpaceOf(ReadOnlySpan<byte> stored) =>
-        IsMarked(stored) ? BinaryPrimitives.ReadUInt16BigEndian(stored[Mark.Length..]) : 0;
+    public static int SpaceOf(ReadOnlySpan<byte> stored) => IsMarked(stored)
+        ? BinaryPrimitives.ReadUInt16BigEndian(stored[(IsHidden(stored) ? PrefixBytes + 1 : Mark.Length)..])
+        : 0;
 
     /// <summary>What clients call a stored key.</summary>
     /// <param name="stored">The name under which it is stored.</param>
     public static ReadOnlySpan<byte> ForClients(ReadOnlySpan<byte> stored) =>
-        IsMarked(stored) ? stored[PrefixBytes..] : stored;
+        IsMarked(stored) ? stored[(IsHidden(stored) ? HiddenPrefixBytes : PrefixBytes)..] : stored;
 
     /// <summary>Whether a key is stored under the name that clients have for it.</summary>
     /// <param name="space">Its space.</param>

@@ -77,7 +77,7 @@ internal sealed class CallRouter : IDisposable
 
         ushort partition = client.Session.Ticket.ForwardPartition;
         if (client.Refusals?.AreExhausted != true && RoutingRules.CanRunAtReplica(call) && _rules.PartitionsOf(call).Contains(partition) &&
-            (!client.Guard.IsEntered || TakesLock(call)) && ReplicaFor(client, call, partition) is > 0 and var replica)
+            (!client.Guard.IsEntered || TakesLock(call)) && _forwarder.ReplicaOf(client, partition) is > 0 and var replica)
         {
             return _forwarder.Send(client, call, replica, new Destination(Role.Replica, partition), input);
         }
@@ -159,17 +159,6 @@ internal sealed class CallRouter : IDisposable
         return readSet.IsEmpty || (client.Refusals is not null && TakesLock(call))
             ? Route.RunHere
             : RunAtCoordinator(client, call, destination, readSet, input);
-    }
-
-    /// <summary>A trim only goes to the node of its counters if their increments have to wait for that node too.</summary>
-    private ushort ReplicaFor(ClientRouting client, in Call call, ushort partition)
-    {
-        ushort node = client.Session.Ticket.ForwardNode;
-        return node == 0 ? _forwarder.ReplicaOf(client, partition)
-            : client.Refusals is null && _rules.Settings.IsCounterRouted(call.Args[call.Command.Keys.First]) &&
-                _coordinators.Router.RegionPeers.Contains(node) && node == _coordinators.CoordinatorOf(_coordinators.DestinationOf(_rules.ReadSetOf(call)))
-                ? node
-                : (ushort)0;
     }
 
     private bool TakesLock(in Call call) => _context.Keyspace.UsesFences && _rules.TakesLock(call);

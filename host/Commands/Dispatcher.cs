@@ -129,7 +129,7 @@ internal sealed class Dispatcher
     {
         CommandEntry entry = session.LastCommand!;
         session.Tally.Resume(_time.GetTimestamp());
-        if (session.Ticket is { IsBlocked: false, IsSliced: false } && FindBusy(entry) is { IsEmpty: false } busy &&
+        if (session.Ticket is { IsBlocked: false, IsBuilding: false } && FindBusy(entry) is { IsEmpty: false } busy &&
             !session.Transaction.Commands.IsPartlySettled)
         {
             session.Ticket.Abandon();

@@ -136,6 +136,12 @@ internal sealed class NodeSettings
 
     public long MemoryMax => Budget.KeyBytes;
 
+    /// <summary>See <see cref="SettingTable.WriteLimit"/>.</summary>
+    public long WriteLimit =>
+        Get(SettingTable.WriteLimit).On(MemoryLimit > 0 ? MemoryLimit : MachineMemory.Bytes) is > 0 and long given ? given
+        : MemoryLimit > 0 ? MemoryLimit / 4
+        : Math.Max(MemoryMax, KeyspaceOptions.DefaultWriteLimit);
+
     /// <summary>The limit for the process; 0 for none.</summary>
     public long MemoryLimit => Get(SettingTable.MemoryLimit).On(MachineMemory.Bytes) is > 0 and long given ? given : MachineMemory.ContainerBytes;
 

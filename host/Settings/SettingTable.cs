@@ -414,6 +414,11 @@ internal static class SettingTable
         "Memory for data, in bytes or percent; what does not fit stays on disk, unless eviction.policy says otherwise. " +
         "0: up to a quarter of memory.limit or RAM, and reaching it evicts no keys.");
 
+    public static readonly Setting<MemorySize> WriteLimit = new(
+        "memory.writeLimit", "MAREKVS_WRITE_LIMIT", "0", Memory,
+        "Memory for the writes of one command, transaction or script, in bytes or percent; a larger one is refused. " +
+        "0: a quarter of memory.limit, or without that limit memory.max, but at least 512mb.");
+
     public static readonly Setting<EvictionPolicy> Policy = new(
         "eviction.policy", "MAREKVS_MAXMEMORY_POLICY", EvictionPolicy.None.Name,
         OneOf([.. EvictionPolicy.All.Select(policy => (policy.Name, policy))]),
@@ -552,7 +557,7 @@ internal static class SettingTable
         Sync, SyncIntervalMs, SegmentBytes, CheckpointSeconds, CheckpointBytes, HoldsBallast,
         ArchiveLocation, ArchiveIntervalMs, S3Region, S3AccessKey, S3SecretKey, S3Secrets, S3IsVirtualHosted, S3Proxy,
         Policy, DataMax, Samples, LogFactor, DecayMinutes,
-        MemoryLimit, MemoryMax, ResidentElements, ReaderThreads, ScrubRecords,
+        MemoryLimit, MemoryMax, WriteLimit, ResidentElements, ReaderThreads, ScrubRecords,
         BusyMilliseconds,
         SlowMicroseconds, SlowLogLength, LargeRequestBytes, LargeRequestLogLength, LargeReplyBytes, LargeReplyLogLength,
         LoggedArguments, LoggedArgumentBytes, CountsSlotCosts, HasLongReplies,

@@ -161,6 +161,7 @@ internal sealed class Node : IAsyncDisposable
             Shards = settings.Shards,
             Databases = settings.Get(SettingTable.Databases),
             MemoryMax = settings.MemoryMax,
+            WriteLimit = settings.WriteLimit,
             Sync = settings.Get(SettingTable.Sync),
             SyncInterval = TimeSpan.FromMilliseconds(settings.Get(SettingTable.SyncIntervalMs)),
             SegmentBytes = (int)settings.Get(SettingTable.SegmentBytes),

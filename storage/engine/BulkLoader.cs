@@ -116,7 +116,7 @@ internal sealed class BulkLoader(
         {
             KeyChunk chunk = KeyChunk.Read(bytes.Span);
             ulong hash = data.HashOf(chunks.Partition, chunk.Name);
-            if (!_known.Add(hash) || Exists(hash, chunk.Name) || !rows.TryAdd(partition, chunk, hash))
+            if (StoredName.IsHidden(chunk.Name) || !_known.Add(hash) || Exists(hash, chunk.Name) || !rows.TryAdd(partition, chunk, hash))
             {
                 left.Add(new LeftChunk(chunks, bytes));
             }

@@ -2,7 +2,6 @@ using Marekvs.Abstractions;
 using Marekvs.Storage.Engine.Causality;
 using Marekvs.Storage.Engine.Eviction;
 using Marekvs.Storage.Engine.Execution;
-using Marekvs.Storage.Engine.Redo;
 using Marekvs.Storage.Engine.Resident;
 using Microsoft.Extensions.Logging;
 
@@ -21,16 +20,15 @@ internal sealed class EvictionRounds : IDisposable
     private int _isAsked;
 
     public EvictionRounds(
-        KeyspaceData data, CausalContext context, CallRunner runner, SlicedCommands sliced, ColdReader reader, Random random, ILogger logger)
+        KeyspaceData data, CausalContext context, CallRunner runner, ColdReader reader, Random random, ILogger logger)
     {
         (_data, _context) = (data, context);
         var sampler = new KeySampler(data, reader, random);
         var stored = new LedgerReader(data, reader);
         Usage = new SharedUsage(data, stored, random);
-        CancellationToken ending = _ending.Token;
         _evictor = new Evictor(
             data, context, runner, new VictimChoice(sampler, stored, random), Usage, new LedgerTrimmer(data, sampler, stored, random),
-            (database, name) => SlicedEviction.RunAsync(sliced, database, name, ending), work => Schedule(work));
+            work => Schedule(work));
         var census = new KeyCensus(data, reader, context.Times);
         _evictions = new BackgroundRounds(logger, EvictAsync);
         _censuses = new BackgroundRounds(logger, () => Schedule(() => TakeCensus(census)));

@@ -7,6 +7,7 @@ using Marekvs.Abstractions.Resp;
 using Marekvs.Abstractions.Services;
 using Marekvs.Abstractions.Storage;
 using Marekvs.Storage.Engine.Backups;
+using Marekvs.Storage.Engine.Builds;
 using Marekvs.Storage.Engine.Causality;
 using Marekvs.Storage.Engine.Checkpoints;
 using Marekvs.Storage.Engine.Execution;
@@ -14,7 +15,6 @@ using Marekvs.Storage.Engine.Export;
 using Marekvs.Storage.Engine.Extensions;
 using Marekvs.Storage.Engine.Journal;
 using Marekvs.Storage.Engine.Migration;
-using Marekvs.Storage.Engine.Redo;
 using Marekvs.Storage.Engine.Replication;
 using Marekvs.Storage.Engine.Resident;
 using Microsoft.Extensions.Logging;
@@ -46,7 +46,9 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
     private readonly CallWaits _waits;
     private readonly ShardLocks _locks;
     private readonly CallRunner _runner;
-    private readonly SlicedCommands _sliced;
+    private readonly BuildServices _builds;
+    private readonly LargeKeyWork _largeKeys;
+    private readonly List<RedoRecovery> _redone = [];
     private readonly ReplicationState _remembered;
     private readonly TombstoneSweeper _sweeper;
     private readonly JournalReader _journalReader;
@@ -98,16 +100,15 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         {
             Scratch = new ScratchFiles(options.JournalDirectory),
             Databases = new Databases(options.Databases),
-            RangeSweeps = new RangeSweeps
-            {
-                Threshold = options.RangeTombstoneElements,
-                AreAvoided = options.AvoidsRangeTombstones,
-                QuietMilliseconds = options.CounterTrimQuietMilliseconds,
-            },
+            RangeSweeps = new RangeSweeps { Threshold = options.RangeTombstoneElements },
             Room = options.Room,
             PagesEagerly = options.PagesEagerly,
             CommitsEachPartition = options.CommitsEachPartition,
-            LargeKeys = new LargeKeyLimits(options.LargeKeyRecords, options.SentWholeBytes) { SplitsEveryEntry = options.SplitsEveryEntry },
+            LargeKeys = new LargeKeyLimits(options.LargeKeyRecords, options.SentWholeBytes)
+            {
+                SplitsEveryEntry = options.SplitsEveryEntry,
+                WriteLimit = options.WriteLimit,
+            },
             Kinds = new KindsInUse(types, options.RecordKindsFile, isNew: state is null, logger),
         };
         _data.Packing.IsEager = options.PacksEagerly;
@@ -139,7 +140,6 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         ];
         _changes = new ChangeCommit(_data, _notifications);
         _data.Moves.HasReplicas = () => _changes.Propagate is not null;
-        _data.HasFollowers = () => options.IsArchived || _data.Moves.HasReplicas();
         var expiry = new Expiry(_context, _changes);
         var commit = new CallCommit(_data, _context, journal, _changes, expiry, options.EntryBytesMax);
         var outside = new OutsideCall(_data, _context, NewRandom, time);
@@ -149,10 +149,9 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         {
             TakeSnapshot = history.TakeSnapshot,
         };
-        _sliced = new SlicedCommands(
-            new SliceServices(_data, _context, _runner, journal, _waits.Backlog, _notifications, time, logger, options.RunsInline),
-            options.JournalDirectory);
-        _eviction = new EvictionRounds(_data, _context, _runner, _sliced, _reader, new Random((int)hashSeed), logger);
+        _builds = new BuildServices(_data, _context, _runner, _waits.Backlog, _notifications, logger);
+        _largeKeys = new LargeKeyWork(_builds, time, options.RunsInline);
+        _eviction = new EvictionRounds(_data, _context, _runner, _reader, new Random((int)hashSeed), logger);
         var reaper = new Reaper(_data, _context, _reader, expiry, calls, commit, counts);
         var sweeping = new EngineCall(_data, _context, _reader, _tombstones, _notifications, _refusals, locks, random);
         _data.RangeSweeps.Sweeper = _trims = new RangeSweeper(_data, new SweepSlices(_data, _reader, _changes, sweeping), options, logger);
@@ -169,7 +168,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         _data.Resets.ObsoleteThrough = _context.ResetsObsoleteThrough;
         _journalReader = new JournalReader(_context, journal, _remembered.Starts, _waits.Backlog, hasPeers, prefetches: !options.RunsInline);
         var overtaken = new OvertakenStreams(_context.Applied);
-        var gate = new DigestGate(_data, _context, new RenamedTombstones(_data, _tombstones));
+        var gate = new PublishGate(_data, _context);
         var appliers = new Pool<EntryApplier>(() => new EntryApplier(
             _data, _context, locks, journal, _reader, _tombstones, _changes, watches, _waits.Memory, applyLock, gate, logger));
         void checkpoint() => _rounds!.RunAsync(flush: false, CancellationToken.None).GetAwaiter().GetResult();
@@ -202,11 +201,11 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
             options.CheckpointInterval, options.CheckpointIntervalUnderLoad, options.CheckpointBytes, options.SegmentBytes,
             options.RunsInline);
         _rounds = new CheckpointRounds(_data, store, journal, pace, time, _state, _tombstones, _waits.Memory, () => RetainedFrom);
-        Backup = new KeyspaceBackup(store, journal, _rounds, locks, _sliced.Commits);
-        Snapshots = new PartitionSnapshots(_context, store, journal, _rounds, _sliced.Commits, _exchange);
+        Backup = new KeyspaceBackup(store, journal, _rounds, locks);
+        Snapshots = new PartitionSnapshots(_context, store, journal, _rounds,  _exchange);
         _archive = options.IsArchived ? new JournalArchive(_context, journal, options.JournalDirectory) : null;
         var feed = new ChangeFeed(_data, _context, _changes, _reader, newInlineCall);
-        Export = new KeyspaceExport(_data, _context, store, _rounds, locks, feed, time, _sliced.Commits);
+        Export = new KeyspaceExport(_data, _context, store, _rounds, locks, feed, time);
         _loader = new BulkLoader(
             _data, _context, store, journal, _tombstones, _rounds, _exchange,
             () => Backup.Retained != long.MaxValue || _changes.Propagate is not null, applyLock);
@@ -219,7 +218,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         options.Modules?.Attach(_modules);
         var tasks = new UpkeepTasks(
             flushes, _waits.Arrivals, _sweeper, garbage, partitions, _learner, reaper, _scrub, new StoreCache(_data, store, _runner), _modules,
-            _waits.Memory);
+            _waits.Memory, _largeKeys);
         _upkeep = new Upkeep(
             _data, _context, journal, _rounds, tasks, new QuietCollection(_data, journal, _rounds, options.Process, time), options.RunsInline,
             logger);
@@ -529,13 +528,21 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
     /// <exception cref="StorageException">Data the command needs could not be read.</exception>
     public ExecuteOutcome Execute(
         CommandSpec command, CommandArgs args, ISession session, RespWriter writer, CallTicket ticket) =>
-        ticket is { WantsSlices: true }
-            ? _sliced.Execute(command, args, session, writer, ticket)
+        ticket is { WantsBuild: true }
+            ? _largeKeys.Execute(command, args, session, writer, ticket)
             : _runner.Execute(command, args, session, writer, ticket);
 
-    /// <summary>Completes, in the background, the sliced commands that a stop has interrupted; until then calls on their keys wait.
-    /// Call it once <see cref="KeyspaceOptions.Cluster"/> answers.</summary>
-    public void ResumeCommands() => _sliced.Resume();
+    /// <summary>Completes, in the background, the commands that a node of format 3 has left in redo files. Call it once
+    /// <see cref="KeyspaceOptions.Cluster"/> answers.</summary>
+    public void ResumeCommands()
+    {
+        foreach (RedoRecovery command in _redone)
+        {
+            _largeKeys.Start(command.Run);
+        }
+
+        _redone.Clear();
+    }
 
     /// <summary>Whether keys were renamed in a way that peers cannot follow. See <see cref="RewriteMovedKeysAsync"/>.</summary>
     public bool HasMovedKeys => _data.Moves.HasMovedKeys;
@@ -544,10 +551,11 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
     /// <exception cref="IOException">The disk is full.</exception>
     public async Task RewriteMovedKeysAsync()
     {
-        // An interrupted rewrite ends first.
-        _sliced.Commits.Between(static () => { }, CancellationToken.None);
+        // The redo file of an interrupted rewrite ends first.
+        await _largeKeys.WhenIdle().ConfigureAwait(false);
         await CheckpointAsync().ConfigureAwait(false);
-        await MovedKeyRewriter.RunAsync(_store, _sliced).ConfigureAwait(false);
+        _largeKeys.Start(worker => MovedKeyRewriter.Run(_builds, _store, worker));
+        await _largeKeys.WhenIdle().ConfigureAwait(false);
         _data.Moves.NoteRewritten(_journal.End);
         await CheckpointAsync().ConfigureAwait(false);
     }
@@ -562,9 +570,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
     public ExecuteOutcome Execute(Transaction transaction, ISession session, RespWriter writer, CallTicket ticket)
     {
         ArgumentNullException.ThrowIfNull(transaction);
-        return ticket is { WantsSlices: true }
-            ? _sliced.Execute(transaction, session, writer, ticket)
-            : _runner.Execute(transaction, session, writer, ticket);
+        return _runner.Execute(transaction, session, writer, ticket);
     }
 
     /// <summary>Creates an unbuffered temporary file on the data disk, or returns null if that is too full.</summary>
@@ -611,7 +617,6 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
     /// A timer sees to it unless <see cref="KeyspaceOptions.BackgroundWork"/> is off.</summary>
     public Task TickAsync()
     {
-        _sliced.Tick();
         _trims.Tick();
         return _upkeep.RunAsync();
     }
@@ -669,7 +674,8 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         _upkeep.Dispose();
         await _modules.DisposeAsync().ConfigureAwait(false);
         _eviction.Dispose();
-        await _sliced.DisposeAsync().ConfigureAwait(false);
+        await _largeKeys.DisposeAsync().ConfigureAwait(false);
+        _redone.ForEach(static command => command.Dispose());
 
         await using (_rounds.EndWithin(_options.CloseWithin).ConfigureAwait(false))
         {
@@ -917,6 +923,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         _data.Resets.Load(_store);
         _context.Clears.Load(_store);
         _data.LateDeadlines.Load(_store);
+        HiddenKeys.Load(_data, _store, _reader);
         _sweeper.Resume(_store);
         if (state is null)
         {
@@ -934,9 +941,15 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         // Before the replay, which needs not look up what the store surely has not.
         _learner.LearnIfDue();
         Replay(recovery);
+        if (_data.RangeSweeps.All.Any(static sweep => sweep.Tombstone.WithCounters))
+        {
+            // The node may be about to meet peers, whose writes do not commute with such a sweep.
+            _data.RangeSweeps.FinishAll();
+        }
+
         recovery.End();
         _archive?.Begin(isNew: state is null);
-        _sliced.Recover();
+        _redone.AddRange(RedoRecovery.Open(_builds, _journal, _options.JournalDirectory));
         _incarnations.Open();
         _copyStamps.Open(Clock.Last);
         _context.Origins.Add([Origin, .. _context.Applied.Origins, .. _context.Clears.Origins]);

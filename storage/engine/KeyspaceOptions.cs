@@ -20,6 +20,9 @@ public enum SyncMode
 /// <summary>What the keyspace is opened with.</summary>
 public sealed class KeyspaceOptions
 {
+    /// <summary>The default of <see cref="WriteLimit"/>: about two million short elements.</summary>
+    public const long DefaultWriteLimit = 512L * 1024 * 1024;
+
     /// <summary>Directory of the journal; the caller holds it for this process alone.</summary>
     public required string JournalDirectory { get; init; }
 
@@ -37,6 +40,9 @@ public sealed class KeyspaceOptions
 
     /// <summary>Bytes that resident data may take.</summary>
     public long MemoryMax { get; init; } = 1L << 30;
+
+    /// <summary>The memory that the writes of one command, transaction or script may take.</summary>
+    public long WriteLimit { get; init; } = DefaultWriteLimit;
 
     /// <summary>When writes reach the disk.</summary>
     public SyncMode Sync { get; init; } = SyncMode.Interval;
@@ -130,7 +136,7 @@ public sealed class KeyspaceOptions
 
     internal IProcessMemory Process { get; init; } = new ProcessMemory();
 
-    /// <summary>Records above which a collection is rewritten in slices; null to go by its size.</summary>
+    /// <summary>Records above which a result or a delete counts as large; null to go by its size.</summary>
     internal int? LargeKeyRecords { get; init; }
 
     /// <summary>Bytes above which repair sends a value in parts, for tests.</summary>
@@ -141,12 +147,6 @@ public sealed class KeyspaceOptions
 
     /// <summary>See <see cref="Limits.RangeTombstoneElementsMin"/>; tests lower it.</summary>
     internal int RangeTombstoneElements { get; init; } = Limits.RangeTombstoneElementsMin;
-
-    /// <summary>Makes every trim remove its elements one by one, as for a key with foreign counters; for tests.</summary>
-    internal bool AvoidsRangeTombstones { get; init; }
-
-    /// <summary>See <see cref="Limits.CounterTrimQuietMilliseconds"/>; tests lower it to provoke refusals.</summary>
-    internal int CounterTrimQuietMilliseconds { get; init; } = Limits.CounterTrimQuietMilliseconds;
 
     /// <summary>Bytes that one entry of the journal may have.</summary>
     internal int EntryBytesMax { get; init; } = Limits.EntryBytesMax;

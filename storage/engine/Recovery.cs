@@ -4,6 +4,7 @@ using Marekvs.Abstractions.Storage;
 using Marekvs.Storage.Engine.Causality;
 using Marekvs.Storage.Engine.Execution;
 using Marekvs.Storage.Engine.Journal;
+using Marekvs.Storage.Engine.Migration;
 using Marekvs.Storage.Engine.Replication;
 using Marekvs.Storage.Engine.Resident;
 
@@ -138,7 +139,7 @@ internal sealed class Recovery(
             _joins.Mention(record, dot, isOpen);
         }
 
-        if (record.Tag == RenameRecord.Tag)
+        if (record.Tag is PublishRecord.Tag or JournalEntry.LegacyRenameTag)
         {
             Move(record, dot.Origin);
             return;
@@ -153,6 +154,12 @@ internal sealed class Recovery(
             {
                 // A copy stays until its owners have this.
                 entry.WrittenThrough = Stamp.Max(entry.WrittenThrough, dot.Stamp);
+            }
+
+            if (isOwn && record.Tag == JournalEntry.ClearTag && record.Element.SequenceEqual(JournalEntry.Retires) && entry.Elements is not null)
+            {
+                Invariant.That(data.Moves.TryAddReplicated(entry.Partition, isOfPeer: false), "no checkpoint runs beside a replay");
+                CollectionDeletes.Retire(data, _joins.Effects, entry, new Dot(VersionVector.Read(record.Delta, out _)[dot.Origin], dot.Origin));
             }
 
             if (isStored)
@@ -191,7 +198,7 @@ internal sealed class Recovery(
     /// <summary>The store has nothing of a move that is replayed: see <see cref="HeadMoves"/>.</summary>
     private void Move(in JournalEntry.RecordEnumerator record, Origin writer)
     {
-        if (record.Tag == RenameRecord.Tag && _lastMoved != Entries)
+        if (record.Tag == JournalEntry.LegacyRenameTag && _lastMoved != Entries)
         {
             // A sweep may take a checkpoint, which must not fall between two moves of one entry.
             _lastMoved = Entries;
@@ -204,14 +211,17 @@ internal sealed class Recovery(
         locks.Enter(locks.All);
         try
         {
-            bool isAnnounced = record.Tag == RenameRecord.Tag
+            bool isAnnounced = record.Tag is PublishRecord.Tag or JournalEntry.LegacyRenameTag
                 ? data.Moves.TryAddReplicated(record.Partition, isOfPeer: false)
                 : data.Moves.TryAdd(source.Partition, destination.Partition);
             Invariant.That(isAnnounced, "no checkpoint runs beside a replay");
             switch (record.Tag)
             {
-                case RenameRecord.Tag:
-                    _joins.Rename(RenameRecord.Read(record, writer), source, destination);
+                case PublishRecord.Tag:
+                    _joins.Publish(PublishRecord.Read(record, writer), result: destination, key: source);
+                    break;
+                case JournalEntry.LegacyRenameTag:
+                    new LegacyRename(data, context, tombstones, _joins.Effects).Apply(record, writer, source, destination);
                     break;
                 case JournalEntry.ValueMoveTag:
                     ValueMove.Apply(data, _joins.Effects, source, destination, RecordState.Read(record.Delta).Dot);

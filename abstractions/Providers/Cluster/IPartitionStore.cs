@@ -16,11 +16,6 @@ public interface IPartitionStore
     /// <param name="partition">The partition.</param>
     bool IsSweeping(ushort partition);
 
-    /// <summary>False while the applied vector covers a trim that neither the digest nor the removals show. A peer with the same digest would
-    /// adopt that vector, and miss the trim.</summary>
-    /// <param name="partition">The partition.</param>
-    bool IsComparable(ushort partition);
-
     /// <summary>One hash of all digest bucket sums.</summary>
     /// <param name="partition">0 to 4095.</param>
     ulong RootOf(ushort partition);

@@ -177,7 +177,7 @@ internal sealed class PeerExecution : IExecution, IRoutedSession, IThreadPoolWor
             HandoffResult admission = Coordinators is null || (Guard.IsEntered && !Ticket.IsBlocked)
                 ? HandoffResult.Done
                 : await AdmitAsync(Coordinators);
-            if (admission == HandoffResult.Unavailable || (_stop == (int)CallStop.Abandon && !Ticket.IsSliced))
+            if (admission == HandoffResult.Unavailable || (_stop == (int)CallStop.Abandon && !Ticket.IsBuilding))
             {
                 Ticket.Abandon();
                 return false;
@@ -268,7 +268,7 @@ internal sealed class PeerExecution : IExecution, IRoutedSession, IThreadPoolWor
     private ReadOnlySpan<byte> FindError(HandoffResult admission) =>
         admission == HandoffResult.TimedOut ? RoutingErrors.HandoffTimedOut
         : Ticket.IsBlocked ? (_stop == (int)CallStop.Unblock ? RoutingErrors.Unblocked : default)
-        : Ticket.IsSliced || _call.Call[0].Command.Has(CommandFlags.AllowBusy) ? default
+        : Ticket.IsBuilding || _call.Call[0].Command.Has(CommandFlags.AllowBusy) ? default
         : _context.Host.BusyError;
 
     private ExecuteOutcome Run(in Call call) => call.Transaction is { } transaction

@@ -97,7 +97,7 @@ internal sealed class PartitionServer(IReplica replica, PeerPartitions shared, R
         foreach (RootRow row in roots.Rows)
         {
             using var locked = new PartitionLock(replica.Copies, row.Partition);
-            if (!locked.IsHeld || !shared.Serves(row.Partition) || !_partitions.IsComparable(row.Partition))
+            if (!locked.IsHeld || !shared.Serves(row.Partition))
             {
                 // What is not complete here would look like deletes. The peer asks again in its next round.
                 refused.Add(row.Partition);

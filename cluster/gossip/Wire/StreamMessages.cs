@@ -80,7 +80,7 @@ internal static class BatchMessage
 /// <param name="Kept">From where the reader would go on after a crash.</param>
 internal readonly record struct AcknowledgeMessage(JournalCursor Cursor, long Synced, long Kept)
 {
-    /// <summary>See <see cref="IStreamTarget.CompleteThrough"/>. It is sent only after a refused rename.</summary>
+    /// <summary>See <see cref="IStreamTarget.CompleteThrough"/>. It is sent only after a skipped publication.</summary>
     public long Complete { get; init; } = long.MaxValue;
 
     public void Write(RecordWriter writer)

@@ -17,7 +17,7 @@ namespace Marekvs.Storage.Engine.Backups;
 /// <param name="stored">The records that the rows include. A restore has another journal, and could not tell.</param>
 /// <param name="position">The watermark of the rows.</param>
 /// <param name="retain">Sets the first position that is still needed.</param>
-/// <param name="resume">Lets repair and sliced commands continue; called once.</param>
+/// <param name="resume">Lets repair continue; called once.</param>
 internal sealed class PartitionSnapshot(
     CausalContext context, JournalLog journal, PartitionSet partitions, PartitionRows rows, StoredWrites stored, long position,
     Action<long> retain, Action resume) : IPartitionSnapshot

@@ -16,13 +16,12 @@ public sealed class PartitionSnapshots
     private readonly IStore _store;
     private readonly JournalLog _journal;
     private readonly CheckpointRounds _rounds;
-    private readonly CommitGate _commits;
     private readonly PartitionExchange _repair;
     private long _retained = long.MaxValue;
 
     internal PartitionSnapshots(
-        CausalContext context, IStore store, JournalLog journal, CheckpointRounds rounds, CommitGate commits, PartitionExchange repair) =>
-        (_context, _store, _journal, _rounds, _commits, _repair) = (context, store, journal, rounds, commits, repair);
+        CausalContext context, IStore store, JournalLog journal, CheckpointRounds rounds, PartitionExchange repair) =>
+        (_context, _store, _journal, _rounds, _repair) = (context, store, journal, rounds, repair);
 
     /// <inheritdoc cref="ISnapshotSource.Held"/>
     public PartitionSet Held => PartitionSet.Where(_context.Presence.IsHeld);
@@ -34,7 +33,6 @@ public sealed class PartitionSnapshots
     public IPartitionSnapshot Open(PartitionSet partitions, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(partitions);
-        _commits.BeginSnapshot(cancellation);
         try
         {
             _repair.Suspend(partitions);
@@ -59,9 +57,5 @@ public sealed class PartitionSnapshots
 
     private void Retain(long position) => Volatile.Write(ref _retained, position);
 
-    private void Resume()
-    {
-        _repair.Suspend(PartitionSet.None);
-        _commits.EndSnapshot();
-    }
+    private void Resume() => _repair.Suspend(PartitionSet.None);
 }

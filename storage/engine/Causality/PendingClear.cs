@@ -20,7 +20,7 @@ internal sealed record PendingClear(ushort Partition, byte[] Name, ClearVector V
 
     public bool IsUnswept => Range is { IsSwept: false };
 
-    /// <summary>Whether it is right for any copy of its key, so that it may be sent without the <c>DigestGate</c>.</summary>
+    /// <summary>Whether it is right for any copy of its key, so that it may be sent to a peer.</summary>
     public bool IsJoin => Range is not { WithCounters: true };
 
     public static PendingClear OfRange(ushort partition, byte[] name, RangeTombstone range, Stamp stamp) =>

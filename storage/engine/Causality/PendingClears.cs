@@ -433,7 +433,8 @@ internal sealed class PendingClears
     }
 
     private static bool CoversAny(VersionVector vector, Cell cell) =>
-        cell.Dots.Any(dot => dot.HasPayload && vector.Covers(dot.Dot)) || cell.Deadlines.Any(entry => entry.IsLive && vector.Covers(new Dot(entry.Stamp, entry.Origin)));
+        cell.Dots.Any(dot => dot.HasPayload && vector.Covers(dot.Dot)) ||
+        cell.Slots.Any(slot => slot.IsPresent && vector.Covers(new Dot(slot.Updated, slot.Origin))) || cell.Deadlines.Any(entry => entry.IsLive && vector.Covers(new Dot(entry.Stamp, entry.Origin)));
 
     private static bool IsAwaited(PendingClear clear, ushort partition, Func<ushort, Dot, bool> isApplied) =>
         clear.Vector.In(partition).Entries.Any(entry => !isApplied(partition, new Dot(entry.Value, entry.Key)));

@@ -275,6 +275,7 @@ internal sealed class Checkpointer
             _batch.Put(_key.Written, default);
         }
 
+        HiddenKeys.WriteRow(entry, _batch);
         taken.Values = _data.ValuePages.Write(entry, _batch, _value);
         taken.HasLargeValueRow = _rows.WriteKey(entry, taken.Values);
         _taken.Add(taken);

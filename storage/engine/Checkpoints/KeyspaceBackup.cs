@@ -18,11 +18,10 @@ public sealed class KeyspaceBackup
     private readonly JournalLog _journal;
     private readonly CheckpointRounds _rounds;
     private readonly ShardLocks _locks;
-    private readonly CommitGate _commits;
     private long _from = long.MaxValue;
 
-    internal KeyspaceBackup(IStore store, JournalLog journal, CheckpointRounds rounds, ShardLocks locks, CommitGate commits) =>
-        (_store, _journal, _rounds, _locks, _commits) = (store, journal, rounds, locks, commits);
+    internal KeyspaceBackup(IStore store, JournalLog journal, CheckpointRounds rounds, ShardLocks locks) =>
+        (_store, _journal, _rounds, _locks) = (store, journal, rounds, locks);
 
     /// <summary>From where on the copy needs the journal.</summary>
     internal long Retained => Volatile.Read(ref _from);
@@ -59,8 +58,7 @@ public sealed class KeyspaceBackup
     public void CopyJournal(string directory, Action atEnd, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(atEnd);
-        long end = 0;
-        _commits.Between(() => end = FindEnd(atEnd), cancellation);
+        long end = FindEnd(atEnd);
         JournalCopy.Write(_journal, directory, Retained, end, cancellation);
     }
 

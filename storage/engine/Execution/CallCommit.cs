@@ -84,13 +84,20 @@ internal sealed class CallCommit(
             call.Flushes.Commit(flush => _flushes.Apply(flush, isOwn: true));
         }
 
+        call.Publication?.Apply(call.Effects);
+        if (call.CompletesDelete)
+        {
+            changes.Conclude(call.Effects, ChangeCause.Peer);
+            return;
+        }
+
         int created = 0;
         changes.Conclude(call.Effects, ChangeCause.Client, call);
         foreach (TouchedKey key in call.Effects.Changed)
         {
-            context.Presence.NoteWritten(key.Entry, call.Dot.Stamp);
+            call.NoteWritten(key.Entry);
             call.Notices.AddChange(key.Entry.Name);
-            if (key.IsNew && call.Ticket?.Reservation?.IsOfTransaction != true)
+            if (key.IsNew)
             {
                 call.Notices.AddNew(created++, key.Entry.Name);
             }
@@ -104,18 +111,6 @@ internal sealed class CallCommit(
         call.Notices.Tell(call.Session, call.Flushes.HasAny);
     }
 
-    /// <summary>The same for a step of <see cref="ExpiredCounters"/>, which is no change for a client that began to watch the expired key.</summary>
-    public void ConcludeExpiry(EngineCall call)
-    {
-        changes.Conclude(call.Effects, ChangeCause.Expiry);
-        foreach (TouchedKey key in call.Effects.Changed)
-        {
-            call.Notices.AddChange(key.Entry.Name);
-        }
-
-        call.Notices.Tell(by: null, hasFlushed: false);
-    }
-
     /// <summary>Records what locks, multi-key reads and forwarding need to know of a write in a sharded cluster.</summary>
     private void NoteWritten(EngineCall call, IKeyLeases cluster, long end)
     {
@@ -127,7 +122,7 @@ internal sealed class CallCommit(
                 context.Transactions.Add(entry.Partition, entry.Hash, call.Dot);
             }
 
-            if (data.IsTooLargeToCache(entry))
+            if (!entry.IsHidden && data.IsTooLargeToCache(entry))
             {
                 cluster.LargeKeys?.Announce(new KeyName(entry.Partition, entry.Name));
             }

@@ -280,9 +280,9 @@ internal sealed class CallDeltas(CausalContext context, CallEffects effects)
     /// </summary>
     /// <param name="entry">The key.</param>
     /// <param name="beyond">What is deleted beyond that.</param>
-    /// <param name="withCounters">See <see cref="JournalEntry.WithCounters"/>.</param>
+    /// <param name="retires">See <see cref="JournalEntry.Retires"/>.</param>
     /// <returns>The vector.</returns>
-    public VersionVector Clear(KeyEntry entry, VersionVector? beyond = null, bool withCounters = false)
+    public VersionVector Clear(KeyEntry entry, VersionVector? beyond = null, bool retires = false)
     {
         VersionVector clear = context.AppliedWith(entry.Partition, Dot);
         if (beyond is not null)
@@ -290,7 +290,7 @@ internal sealed class CallDeltas(CausalContext context, CallEffects effects)
             clear.Join(beyond);
         }
 
-        int token = BeginRecord(entry, JournalEntry.ClearTag, withCounters ? JournalEntry.WithCounters : default);
+        int token = BeginRecord(entry, JournalEntry.ClearTag, retires ? JournalEntry.Retires : default);
         clear.Write(effects.Body.Reserve(clear.EncodedLength));
         EndRecord(token);
         _hasRemoved = true;
@@ -322,21 +322,34 @@ internal sealed class CallDeltas(CausalContext context, CallEffects effects)
         return Dot;
     }
 
-    /// <summary>Writes a <see cref="RenameRecord"/>.</summary>
-    public RenameRecord Rename(KeyEntry source, KeyEntry destination, ulong sourceDigest, ulong destinationDigest)
+    /// <summary>Writes a <see cref="PublishRecord"/>, under a new timestamp.</summary>
+    public PublishRecord Publish(KeyEntry result, KeyEntry key, VersionVector deleted, long deadline)
     {
-        VersionVector deleted = context.AppliedWith(source.Partition, Dot);
         Renew();
-        var rename = new RenameRecord(source.Partition, source.Name, destination.Name, deleted, Dot)
-        {
-            SourceDigest = sourceDigest,
-            DestinationDigest = destinationDigest,
-        };
-        int token = BeginRecord(source, RenameRecord.Tag, destination.Name);
-        rename.WriteDelta(effects.Body);
+        var record = new PublishRecord(key.Partition, key.Name, result.Name, deleted, Dot, effects.DigestOf(result), deadline);
+        int token = effects.BeginRecord(key.Partition, key.Name, PublishRecord.Tag, result.Name);
+        record.WriteDelta(effects.Body);
         EndRecord(token);
-        _hasRemoved = true;
-        return rename;
+        return record;
+    }
+
+    /// <summary>Resets the slots that other nodes have in a deleted counter.</summary>
+    /// <param name="entry">The key.</param>
+    /// <param name="kind">The element's kind.</param>
+    /// <param name="element">Its name.</param>
+    /// <param name="old">The record that the key has now.</param>
+    /// <param name="slots">The slots as the delete saw them.</param>
+    public RecordState Reset(
+        KeyEntry entry, RecordKind kind, ReadOnlySpan<byte> element, in RecordState old, IEnumerable<CounterSlot> slots)
+    {
+        var delta = new Cell();
+        foreach (CounterSlot slot in slots)
+        {
+            delta.AddSlot(slot.Reset(), Dot.Stamp);
+        }
+
+        effects.EndKey();
+        return Join(entry, kind, element, old, delta);
     }
 
     /// <summary>Writes an <see cref="OverwriteRecord"/>.</summary>

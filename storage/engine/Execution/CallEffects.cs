@@ -75,12 +75,6 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
     /// <summary>The keys that have exchanged their collections or page rows, with the source's former digest seed.</summary>
     public List<(KeyEntry Source, KeyEntry Destination, long Seed)> Swaps { get; } = [];
 
-    /// <summary>The renames in a cluster, oldest first.</summary>
-    public List<AppliedRename> Renames { get; } = [];
-
-    /// <summary>Has a call rolled back whose deltas would name the old dots of a collection that it has moved.</summary>
-    public Action? CopyInstead { get; set; }
-
     public bool IsEmpty => Records == 0 && Touched.Count == 0;
 
     /// <summary>Asked before a call takes much; nobody is while it is not given.</summary>
@@ -89,10 +83,7 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
         set => _undo.Room = _savedElements.Room = Body.Room = value;
     }
 
-    /// <summary>About the memory that running in slices would save. Slices also take some for each key.</summary>
-    public long Cost => (2L * Body.Length) + ((long)Math.Max(0, Records - Touched.Count) * LargeKeyLimits.RecordCost);
-
-    public CostLimit Limit { get; } = new();
+    public WriteLimit Limit { get; } = new(data);
 
     /// <summary>Has a call rolled back that conflicts with <see cref="HiddenRanges"/>; false if the change must stand.</summary>
     public Predicate<KeyEntry>? AwaitSweep { get; set; }
@@ -252,7 +243,6 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
             at = elements.Tree.Find(suffix);
         }
 
-        CheckMoved(elements, was);
         RememberElement(entry, suffix, was, elements.Knows(at, suffix), state);
         elements.Set(suffix, at, state, _types.KindOf(suffix[0]) is { IsQueued: true });
         Derive(entry, suffix, was, state);
@@ -281,7 +271,6 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
         _undo.Prepare();
         int savedAt = _savedElements.Length;
         RecordState was = at.ReadHead(out ReadOnlySpan<byte> old);
-        CheckMoved(entry.Elements!, was);
         _savedElements.WriteBytes(suffix);
         _savedElements.WriteBytes(old);
         int length = old.Length;
@@ -358,6 +347,20 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
         {
             Set(entry, suffix, state);
         }
+    }
+
+    /// <summary>The same, but the elements move to a hidden key. The move is announced to <see cref="HeadMoves"/>.</summary>
+    public void RetireElements(KeyEntry entry, KeyEntry retired)
+    {
+        List<StoredElement> left = tombstones.Of(entry, Tombstones);
+        SetRegister(entry, default);
+        SetRegister(retired, default);
+        SwapElements(entry, retired);
+        HeadMove.ShareRows(data, entry, retired);
+
+        // Those who read the undo steps learn that the key was emptied.
+        DropElements(entry);
+        left.ForEach(record => Set(entry, record.Suffix, record.State));
     }
 
     /// <summary>Removes all content of a key whose time is up, as if it had never been.</summary>
@@ -540,11 +543,6 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
             entry.IsTouched = false;
         }
 
-        while (Renames is [.., { } last] && last.EndStep > savepoint.Steps)
-        {
-            Renames.RemoveAt(Renames.Count - 1);
-        }
-
         _undo.Truncate(savepoint.Steps);
         Touched.RemoveRange(savepoint.Touched, Touched.Count - savepoint.Touched);
         Body.Truncate(savepoint.Body);
@@ -617,9 +615,8 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
             _savedPatches.Clear();
         }
 
-        if (Swaps.Count + _savedValues.Count + Renames.Count > 0)
+        if (Swaps.Count + _savedValues.Count > 0)
         {
-            Renames.Clear();
             Swaps.Clear();
             _savedValues.Clear();
         }
@@ -657,17 +654,6 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
         Toggle(entry, step.Change);
     }
 
-    private void CheckMoved(Collection elements, in RecordState replaced)
-    {
-        for (int i = 0; i < Renames.Count; i++)
-        {
-            if (Renames[i].HasMoved(elements) && Renames[i].Restamp!.Replaces(replaced))
-            {
-                CopyInstead?.Invoke();
-            }
-        }
-    }
-
     private void Swap(KeyEntry from, KeyEntry to, long seed)
     {
         Collection moved = from.Elements!;
@@ -684,7 +670,8 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
         ToggleElement(entry, step.Change);
     }
 
-    private void DropElements(KeyEntry entry)
+    /// <summary>Forgets all records of a collection, its tombstones too.</summary>
+    public void DropElements(KeyEntry entry)
     {
         _filling = -1;
         ref UndoStep step = ref Remember(entry, UndoKind.Emptied);
@@ -842,8 +829,13 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
         }
     }
 
-    private void Toggle(KeyEntry entry, ulong change) =>
-        _sums.Toggle(StoredName.SpaceOf(entry.Name), entry.Partition, (ulong)entry.DigestSeed, change, Streamed);
+    private void Toggle(KeyEntry entry, ulong change)
+    {
+        if (entry.Role != KeyRole.Retired)
+        {
+            _sums.Toggle(StoredName.SpaceOf(entry.Name), entry.Partition, (ulong)entry.DigestSeed, change, Streamed);
+        }
+    }
 
     private void ToggleElement(KeyEntry entry, ReadOnlySpan<byte> suffix, ulong change)
     {
@@ -867,7 +859,7 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
     /// <summary>Memory grows with the body: each value in it is also copied into its key.</summary>
     private void CheckRoom()
     {
-        Limit.Check(Cost);
+        Limit.Check(Records, Body.Length);
         _undo.Room?.Take(HeapRoom.AskFrom);
         _checkAt = (long)Body.Length + HeapRoom.AskFrom;
     }

@@ -83,11 +83,6 @@ internal sealed class CallFlushes(EngineCall call, KeyspaceData data, CausalCont
             call.RequireFence();
         }
 
-        if (call.Effects.Renames.Count > 0)
-        {
-            call.Effects.CopyInstead!();
-        }
-
         if (call.Needs.IsEmpty)
         {
             _flushes.Add(new Flush(deltas.ClearEverything(space), new(SuffixComparer.Instance)));

@@ -160,12 +160,6 @@ internal sealed class CallFootprint
     /// <summary>Notes the coordination that the call still lacks.</summary>
     public void FindMissing(ColdNeeds needs)
     {
-        if (_ticket?.Reservation?.Lock is not null)
-        {
-            // A lock of its own would queue behind requests that wait for this one.
-            return;
-        }
-
         FenceKind? needed = !_context.Cluster.UsesLocks ? null : _writes ? FindForWrite(needs) : FindForRead();
         if (needed is not null ? !Holds(needed.Value) : _meetsLock && !Holds(FenceKind.Passage))
         {

@@ -93,7 +93,7 @@ internal sealed class CallKeys(
             return new Key(call, name, TakeAbsent(hash, partition, space));
         }
 
-        if (entry.Elements is { IsPaged: false } elements && elements.NextDeadline <= call.Moment.Passed &&
+        if (entry.Elements is { IsPaged: false } elements && elements.NextDeadline <= call.Moment.Passed && !entry.IsHidden &&
             !call.Moment.IsPast(entry.Deadline))
         {
             expiry.ReapElements(entry, ReapedPerCallMax);

@@ -11,12 +11,9 @@ namespace Marekvs.Storage.Engine.Execution;
 /// </summary>
 internal sealed class CallRanges(EngineCall call, KeyspaceData data, CausalContext context, CallDeltas deltas, ElementVerbs verbs)
 {
-    /// <summary>A replica may refuse a tombstone over counters, so that must be alone in its entry.</summary>
-    private bool MayBeGated => call is { Slicing: Slicing.Ranges, RunsCommands: false, Effects.Records: 0 };
-
-    /// <summary>The number of elements from which a removal is written as a range tombstone, or else runs in slices.</summary>
-    public long ThresholdOf(KeyEntry entry, RecordKind order) => TombstoneThresholdOf(entry, order) ??
-        (call.Slicing == Slicing.Ranges ? data.LargeKeys.TrimElements(entry, data.Memory.BytesMax) : long.MaxValue);
+    /// <summary>The number of elements from which a removal is written as a range tombstone, or else is refused at once.</summary>
+    public long ThresholdOf(KeyEntry entry, RecordKind order) =>
+        TombstoneThresholdOf(entry, order) ?? call.Effects.Limit.RecordsMax;
 
     /// <summary>Removes the elements from one name through another.</summary>
     public void Remove(KeyEntry entry, RecordKind order, ReadOnlySpan<byte> first, ReadOnlySpan<byte> last, long count)
@@ -28,23 +25,16 @@ internal sealed class CallRanges(EngineCall call, KeyspaceData data, CausalConte
 
         Collection elements = entry.Elements!;
         bool isAll = count == data.Types.TypeOf(order.Tag)!.Kinds.Sum(kind => CountOf(entry, kind));
-        bool isGated = elements.HasCounters && !call.IsAlone;
-        if (isGated && !isAll && MayBeGated && call.Ticket!.CanForward && elements.CounterOrigins.Sole is { } owner && owner.Node != context.Origin.Node)
-        {
-            (call.Needs.ForwardTo, call.Needs.ForwardNode) = (entry.Partition, owner.Node);
-            return;
-        }
-
-        if ((isAll && isGated) || (TombstoneThresholdOf(entry, order) is null && (!isAll || elements.HasCounters)))
-        {
-            call.Reservations.WantsSlices = true;
-            return;
-        }
 
         if (isAll)
         {
             verbs.Clear(entry);
             return;
+        }
+
+        if (TombstoneThresholdOf(entry, order) is null)
+        {
+            throw new WriteLimitException();
         }
 
         var tombstone = new RangeTombstone([order.Tag, .. first], [order.Tag, .. last, 0], context.AppliedWith(entry.Partition, deltas.Dot))
@@ -55,8 +45,7 @@ internal sealed class CallRanges(EngineCall call, KeyspaceData data, CausalConte
         };
         var sweep = new RangeSweep(entry.Partition, entry.Name, tombstone, order.Indexed ?? order);
 
-        // Replicas are at different points of an earlier sweep, so their digests cannot be compared.
-        if ((isGated && elements.Hidden is not null) || !HiddenRanges.TryAdd(elements, sweep))
+        if (!HiddenRanges.TryAdd(elements, sweep))
         {
             AwaitSweep(entry);
             return;
@@ -166,16 +155,11 @@ internal sealed class CallRanges(EngineCall call, KeyspaceData data, CausalConte
         long bytesMax = LargeKeyLimits.BytesInOneStep(call.WorkingBytes);
         long threshold = Math.Min(data.RangeSweeps.Threshold, 2 + (bytesMax / (elements.AverageBytes + LargeKeyLimits.RecordCost)));
         bool isPossible = elements.CountOf(order.Tag) >= threshold && call.Ticket is { AvoidsRangeTombstones: false } &&
-            !call.Effects.Renames.Exists(rename => rename.HasMoved(elements)) &&
-            !data.RangeSweeps.AreAvoided && entry.Doubt is null && (!elements.HasCounters || MayRemoveCounters(elements)) &&
+            entry.Doubt is null && (!elements.HasCounters || call.IsAlone) &&
             (data.Types.TypeOf(order.Tag)!.ElementsExpired is null || elements.CountOf(StorageKeys.ElementDeadlineTag) == 0) &&
             context.Presence.IsHeld(entry.Partition) && deltas.IsTidy(entry);
         return isPossible ? threshold : null;
     }
-
-    /// <summary>A node's own counters need no reset, because nobody else continues their totals.</summary>
-    private bool MayRemoveCounters(Collection elements) => call.IsAlone || (MayBeGated && elements.CounterOrigins.AreAtMost(context.Origin) &&
-        call.Now - elements.PeerWrittenAt.UnixMilliseconds >= data.RangeSweeps.QuietMilliseconds);
 
     private SkippingCursor Skipping(KeyEntry entry, RecordKind kind, HiddenRanges hidden, RecordCursor walk, bool reverse) =>
         new(call, kind, hidden, walk, range => verbs.ScanFrom(entry, kind, reverse ? range.From : range.To, reverse));

@@ -226,7 +226,7 @@ internal sealed class CallRunner(
 
             data.Packing.PackRecent(mask);
             bool grows = (work.Flags & CommandFlags.DenyOom) != 0 || (work.RunsCommands && !work.OnlyDeletes);
-            if (waits.Backlog.IsExceeded && (grows || ticket.ExpiredKey is not null) && waits.Backlog.Hold(ticket))
+            if (waits.Backlog.IsExceeded && grows && waits.Backlog.Hold(ticket))
             {
                 return ExecuteOutcome.Parked;
             }
@@ -241,11 +241,6 @@ internal sealed class CallRunner(
                 return held;
             }
 
-            if (ticket.Overflow is not null)
-            {
-                return ParkForSlices(call, ticket);
-            }
-
             if (ticket.IsOfMaster)
             {
                 now = now.SparingAll();
@@ -258,7 +253,7 @@ internal sealed class CallRunner(
         Begin(work, call, now, dot, session, ticket);
         try
         {
-            Reply reply = ticket.ExpiredKey is { } expired ? ExpiredCounters.Step(call, expired) : work.Run(call, session, writer, ticket.Retry);
+            Reply reply = work.Run(call, session, writer, ticket.Retry);
             while (!call.Needs.IsEmpty && work is { Writes: true, RunsCommands: false } && call.Direct.IsStarving(ticket))
             {
                 call.TakeBack();
@@ -269,6 +264,7 @@ internal sealed class CallRunner(
                 reply = work.Run(call, session, writer, ticket.Retry);
             }
 
+            call.CheckWriteLimit();
             if (!call.Needs.IsEmpty || reply.Kind == ReplyKind.Wait)
             {
                 call.TakeBack();
@@ -300,22 +296,17 @@ internal sealed class CallRunner(
         {
             return TakeBack(call, mark, commit.TooLarge, writer, ticket);
         }
+        catch (WriteLimitException)
+        {
+            return TakeBack(call, mark, WriteLimit.ErrorFor(data.LargeKeys.WriteLimit), writer, ticket);
+        }
         catch (Exception failure)
         {
-            bool hasOverflowed = call.Effects.Limit.IsExceeded;
-            bool slicesHelp = call.MayOverflow && (call.Effects.Cost > call.WorkingBytes || call.Reservations.WereSlicesDenied);
             call.TakeBack();
             writer.RollBackTo(mark);
-            if (failure is OutOfMemoryException && !hasOverflowed && work.CanRunAgain && waits.Memory.MayRetry(ticket))
+            if (failure is OutOfMemoryException && work.CanRunAgain && waits.Memory.MayRetry(ticket))
             {
                 return waits.Memory.ParkForUnloading(ticket);
-            }
-
-            if (failure is OutOfMemoryException && (hasOverflowed || (slicesHelp && work.CanRunAgain)))
-            {
-                bool takesLock = call.Footprint.IsFollowing && context.Cluster is { UsesLocks: true, LocksWrites: true };
-                ticket.Overflow = new CallOverflow(takesLock ? [.. call.Footprint.Partitions] : []);
-                return ParkForSlices(call, ticket);
             }
 
             ticket.Finish();
@@ -330,12 +321,6 @@ internal sealed class CallRunner(
             }
         }
 
-        if (ticket.ExpiredKey is { } unfinished)
-        {
-            commit.ConcludeExpiry(call);
-            return ticket.WaitFor(unfinished, writer);
-        }
-
         return Conclude(work, call, first, session, ticket);
     }
 
@@ -346,15 +331,6 @@ internal sealed class CallRunner(
         call.Begin(
             now, dot, (flags & CommandFlags.ReadOnly) != 0, ticket, session,
             noTouch: (flags & CommandFlags.NoTouch) != 0 || session.NoTouch, work.RunsCommands);
-        if (call.MayOverflow && dot != default)
-        {
-            call.Effects.Limit.Begin(data.Memory.BytesMax, work.RequestBytes);
-        }
-
-        if (call.Reservations.Begin())
-        {
-            call.Reservations.Describe(ticket.Reservation, work.Writes, work.OnlyDeletes);
-        }
     }
 
     private ExecuteOutcome Conclude<TWork>(
@@ -519,7 +495,7 @@ internal sealed class CallRunner(
         if (call.Needs.ForwardTo is { } partition)
         {
             ticket.Finish();
-            (ticket.ForwardPartition, ticket.ForwardNode) = (partition, call.Needs.ForwardNode);
+            ticket.ForwardPartition = partition;
             return ExecuteOutcome.Forward;
         }
 
@@ -559,25 +535,6 @@ internal sealed class CallRunner(
             waits.Counts.AddParked(-1);
             ticket.Resume();
         });
-        return ExecuteOutcome.Parked;
-    }
-
-    /// <summary>Parks a call that has overflowed until it has its lock, and then hands it over to the sliced commands.</summary>
-    private ExecuteOutcome ParkForSlices(EngineCall call, CallTicket ticket)
-    {
-        ticket.ReleaseSupplies();
-        ticket.Park();
-        if (!ticket.Overflow!.TakesLock || ticket.Overflow.IsCoveredBy(ticket.Peers?.Fence))
-        {
-            (ticket.WantsSlices, ticket.Slicing, ticket.Seed, ticket.TakesLong) = (true, Slicing.None, (ulong)call.Random.Next(), true);
-            ticket.Resume();
-        }
-        else
-        {
-            ticket.Peers ??= new PeerWaits(context.Cluster.Fences!, ticket.Resume, time);
-            ticket.Peers.Lock(FenceKind.Exclusive, ticket.Overflow.LockedPartitions, keys: null);
-        }
-
         return ExecuteOutcome.Parked;
     }
 

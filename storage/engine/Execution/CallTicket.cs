@@ -84,9 +84,6 @@ public sealed class CallTicket : IValueTaskSource, IKeyWaiter
     /// <summary>After <see cref="ExecuteOutcome.Forward"/>, the partition of the large remote collection.</summary>
     public ushort ForwardPartition { get; internal set; }
 
-    /// <summary>The node that can trim the collection in one step, because its counters are that node's; 0 if any owner will do.</summary>
-    public ushort ForwardNode { get; internal set; }
-
     /// <summary>The session's writes at other nodes, which cached keys must include; null for none.</summary>
     internal CausalToken? Token { get; set; }
 
@@ -106,46 +103,32 @@ public sealed class CallTicket : IValueTaskSource, IKeyWaiter
     /// <see cref="WhenReady"/> is called.</summary>
     public bool IsAboutToGlance => Glances is { IsAsked: false };
 
-    /// <summary>Whether the parked call runs in slices. It must not be refused any more: <see cref="Abandon"/> does not stop it.</summary>
-    public bool IsSliced => Sliced is not null;
+    /// <summary>Whether the parked call builds a large result. It must not be refused any more: <see cref="Abandon"/> does not
+    /// stop it.</summary>
+    public bool IsBuilding => Build is not null;
 
-    /// <summary>Whether the call runs in slices, scans the store, fetches remote keys or has had to wait for background work. Any thread
+    /// <summary>Whether the call builds a large result, scans the store, fetches remote keys or has had to wait for background work. Any thread
     /// may ask.</summary>
-    public bool IsLongRunning => IsSliced || Supplies.ReadsDirectly || HasMissedCopies || _hasMetObstacle;
+    public bool IsLongRunning => IsBuilding || Supplies.ReadsDirectly || HasMissedCopies || _hasMetObstacle;
 
     /// <summary>Whether the parked write is held back because the store or the replicas lag.</summary>
     public bool IsThrottled => AwaitsCheckpoint || (HasWaitedForPeers && !IsLongRunning);
 
     /// <summary>Whether the parked call is certain to be completed. If it is not after <see cref="Revoke"/>, it has no effect.</summary>
-    public bool IsCommitted => Sliced is { IsCommitted: true };
+    public bool IsCommitted => Build is { IsCommitted: true };
 
     /// <summary>Whether the call removes elements one by one, because it cannot wait for the sweep of its own range tombstone.</summary>
     internal bool AvoidsRangeTombstones { get; set; }
 
-    /// <summary>Whether the call renames by copying in a cluster, because it goes on to rewrite elements that would have moved.</summary>
-    internal bool CopiesRenamedKeys { get; set; }
-
     /// <summary>The last one that the call has waited for, if any.</summary>
     internal RunDivision? Division { get; set; }
 
-    /// <summary>Whether the handler has asked to run in slices.</summary>
-    internal bool WantsSlices { get; set; }
+    /// <summary>Whether the command's result is large, so that it runs in the background.</summary>
+    internal bool WantsBuild { get; set; }
 
-    /// <summary>Why the engine has asked in its place.</summary>
-    internal Slicing Slicing { get; set; }
+    internal IRunningBuild? Build { get; set; }
 
-    internal ISlicedCommand? Sliced { get; set; }
-
-    /// <summary>Set from when a transaction or script has outgrown memory until it runs in slices.</summary>
-    internal CallOverflow? Overflow { get; set; }
-
-    /// <summary>See <see cref="KeyspaceCall.HasRunInSlices"/>.</summary>
-    internal bool HasRunInSlices { get; set; }
-
-    /// <summary>The expired key that the call is deleting before it runs again, if any.</summary>
-    internal ExpiredKey? ExpiredKey { get; set; }
-
-    /// <summary>The keys that it holds, if this is the ticket of a command's slices.</summary>
+    /// <summary>The keys that it holds, if this is the ticket of a build's steps.</summary>
     internal Reservation? Reservation { get; init; }
 
     /// <summary>Whether the caller blocks its thread while the call is parked. It then runs <see cref="PendingLoad"/> in place of a reader thread.</summary>
@@ -525,10 +508,10 @@ public sealed class CallTicket : IValueTaskSource, IKeyWaiter
     internal void Finish()
     {
         ReleaseResources();
-        if (WantsSlices)
+        if (WantsBuild)
         {
-            Sliced?.Detach();
-            (Sliced, WantsSlices) = (null, false);
+            Build?.Detach();
+            (Build, WantsBuild) = (null, false);
         }
 
         if (Glances?.EndCall() == false)
@@ -546,9 +529,7 @@ public sealed class CallTicket : IValueTaskSource, IKeyWaiter
         WaitState = null;
         WaitedMilliseconds = 0;
         HasWaitedForMemory = AwaitsCheckpoint = HasRunOutOfMemory = false;
-        AvoidsRangeTombstones = CopiesRenamedKeys = false;
-        HasRunInSlices = _hasMetObstacle = false;
-        (ExpiredKey, Overflow) = (null, null);
+        AvoidsRangeTombstones = _hasMetObstacle = false;
         HasWaitedForPeers = false;
         WantsBarrier = false;
         HasRoom = null;

@@ -34,10 +34,7 @@ internal sealed class ChangeCommit(KeyspaceData data, Notifications notification
     /// <param name="mayEvict">Whether keys may be unloaded to make room.</param>
     public void Conclude(CallEffects effects, ChangeCause cause, EngineCall? call = null, ushort writer = 0, bool mayEvict = true)
     {
-        for (int i = effects.Renames.Count - 1; i >= 0; i--)
-        {
-            effects.Renames[i].Complete();
-        }
+        SettleHidden(effects.Touched, call, mayEvict && cause != ChangeCause.Replay);
 
         Propagate?.Invoke(effects, cause, call);
         if (data.Subscriptions is { } subscriptions && cause != ChangeCause.Upkeep)
@@ -141,6 +138,25 @@ internal sealed class ChangeCommit(KeyspaceData data, Notifications notification
     {
         emptied.ForEach(space => PropagateFlush?.Invoke(space));
         notifications.Raise(by: null, hasFlushed: true, [], []);
+    }
+
+    /// <summary>Takes the hidden keys out of a change: nobody is notified of them.</summary>
+    private void SettleHidden(List<KeyEntry> touched, EngineCall? call, bool mayEvict)
+    {
+        for (int i = touched.Count - 1; i >= 0; i--)
+        {
+            if (touched[i] is { IsHidden: true } entry)
+            {
+                touched.RemoveAt(i);
+                Shard shard = data.ShardOf(entry.Partition);
+                data.Resident.Settle(shard, entry);
+                call?.NoteWritten(entry);
+                if (touched.Count == 0 && mayEvict)
+                {
+                    data.Memory.EvictExcess(shard);
+                }
+            }
+        }
     }
 
     private static ChangeCauses CauseForModules(ChangeCause cause, EngineCall? call) => cause switch

@@ -16,7 +16,8 @@ internal sealed class ClusterWalk(KeyspaceData data, Presence presence, EngineCa
 
     private static readonly byte[] Any = [(byte)'*'];
 
-    private IEnumerable<KeyEntry> Touched => call.Effects.Touched.Where(entry => StoredName.SpaceOf(entry.Name) == space && !call.Flushes.Deletes(entry));
+    private IEnumerable<KeyEntry> Touched => call.Effects.Touched.Where(
+        entry => !entry.IsHidden && StoredName.SpaceOf(entry.Name) == space && !call.Flushes.Deletes(entry));
 
     public long Count()
     {

@@ -42,9 +42,6 @@ internal sealed class ColdNeeds
     /// <summary>The partition of a large collection, at whose owner the call should run instead; or null.</summary>
     public ushort? ForwardTo { get; set; }
 
-    /// <inheritdoc cref="CallTicket.ForwardNode"/>
-    public ushort ForwardNode { get; set; }
-
     /// <summary>What the call has to know of the keys of the cluster, or null.</summary>
     public KeyQuery? Survey { get; set; }
 
@@ -54,7 +51,7 @@ internal sealed class ColdNeeds
     public bool IsEmpty => Shards == 0 && Obstacle is null && !IsOfThread && HasNoData && !IsOfPeers;
 
     /// <summary>Whether other nodes have to be asked.</summary>
-    public bool IsOfPeers => _unleased.Count > 0 || Fence is not null || Survey is not null || IsFractured || ForwardNode != 0;
+    public bool IsOfPeers => _unleased.Count > 0 || Fence is not null || Survey is not null || IsFractured;
 
     /// <summary>Whether the store has all that is missing.</summary>
     public bool IsOfStore => Shards == 0 && Obstacle is null && !IsOfThread && !HasNoData && !IsOfPeers;
@@ -135,7 +132,7 @@ internal sealed class ColdNeeds
             Fence = null;
             Obstacle = null;
             Survey = null;
-            (ForwardTo, ForwardNode) = (null, 0);
+            ForwardTo = null;
             Shards = 0;
             LargePayloadBytes = 0;
             IsOfThread = IsOutOfReach = IsFractured = false;

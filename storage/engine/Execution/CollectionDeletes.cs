@@ -6,80 +6,119 @@ using Marekvs.Storage.Engine.Resident;
 namespace Marekvs.Storage.Engine.Execution;
 
 /// <summary>
-/// Deletes a collection as one vector, whatever its size. First it removes by name what the applied vector cannot say: counters,
-/// and what came here before the writes of its origin that precede it.
+/// Deletes a collection as one vector, whatever its size. A vector cannot say two things, which are removed by name first: what
+/// came here before the writes of its origin that precede it, and the totals of counters, which other nodes may be adding to.
 /// </summary>
-/// <remarks>The applied vector says nothing of a cached key, nor of elements that came out of order. If those may be too many to name,
-/// the vector reaches the newest element of each origin, and takes with it what that origin wrote to the key before, seen or not.</remarks>
-internal sealed class CollectionDeletes(KeyspaceData data, CausalContext context, CallDeltas deltas, CallEffects effects)
+/// <remarks>
+/// If too many elements may have come early, or the key is only cached, the vector reaches the newest element of each origin, and
+/// takes with it what that origin wrote to the key before, seen or not. A collection with too many counters is <i>retired</i>: it
+/// moves to a hidden key, from which the resets are written in the background.
+/// </remarks>
+internal sealed class CollectionDeletes(EngineCall call, KeyspaceData data, CausalContext context, CallDeltas deltas)
 {
+    /// <summary>Fewer counters are reset by name however much the call has written.</summary>
+    private const int RetiredElementsMin = 64;
+
+    private CallEffects Effects => call.Effects;
+
+    /// <summary>Moves a deleted collection to its hidden key, for the call that deletes it or a replay.</summary>
+    public static void Retire(KeyspaceData data, CallEffects effects, KeyEntry entry, Dot delete) =>
+        effects.RetireElements(entry, data.Resident.GetOrAdd(entry.Partition, HiddenName.Of(KeyRole.Retired, entry.Name, delete)));
+
     /// <param name="entry">The key.</param>
     /// <param name="all">Its elements; most deletes do not look at them.</param>
-    /// <param name="call">The call that deletes.</param>
-    /// <param name="readsDirectly">Whether it is short of memory: see <c>DirectReads</c>.</param>
-    public void Delete(KeyEntry entry, IEnumerable<StoredElement> all, KeyspaceCall call, bool readsDirectly)
+    /// <returns>The vector.</returns>
+    public VersionVector Delete(KeyEntry entry, IEnumerable<StoredElement> all)
     {
         Collection elements = entry.Elements!;
-        if (context.Presence.IsHeld(entry.Partition)
-            ? LargeKeyLimits.CostOf(elements) > call.WorkingBytes && !deltas.IsTidy(entry)
-            : elements.Counts.Total > data.NamedRemovalsMax)
-        {
-            ClearThroughNewest(entry, all, call);
-        }
-        else if (elements.HasCounters && (elements.IsPaged || elements.Counts.Total > data.NamedRemovalsMax || readsDirectly) &&
-            context.Cluster.IsAlone && deltas.IsTidy(entry))
-        {
-            // A reset by name only serves to spare concurrent increments, and a standalone node has none.
-            deltas.Clear(entry, withCounters: true);
-        }
-        else
-        {
-            RemoveUncovered(entry, all);
-            deltas.Clear(entry);
-        }
-
-        if (!elements.Register.IsEmpty && deltas.IsBeyondVector(entry, elements.Register))
-        {
-            effects.SetRegister(entry, deltas.RemoveRegister(entry));
-        }
-
-        effects.EmptyElements(entry);
-    }
-
-    /// <summary>Deletes the elements that a vector covers beyond the applied one, also those that have yet to come.</summary>
-    public void ClearBeyond(KeyEntry entry, VersionVector beyond, KeyspaceCall call)
-    {
-        var clear = new PendingClear(entry.Partition, entry.Name, new ClearVector(deltas.Clear(entry, beyond)), deltas.Dot.Stamp);
-        call.AfterCommit(() => context.Remember(clear));
-    }
-
-    private void ClearThroughNewest(KeyEntry entry, IEnumerable<StoredElement> all, KeyspaceCall call)
-    {
-        var newest = new VersionVector();
-        foreach (Dot dot in all.SelectMany(static element => element.State.LiveDots()).Concat(entry.Elements!.Register.LiveDots()))
-        {
-            newest.Raise(dot.Origin, dot.Stamp);
-        }
-
-        if (entry.Elements.HasCounters)
-        {
-            RemoveByName(entry, all, onlyCounters: true);
-        }
-
-        ClearBeyond(entry, newest, call);
-    }
-
-    private void RemoveUncovered(KeyEntry entry, IEnumerable<StoredElement> all)
-    {
-        bool isTidy = deltas.IsTidy(entry);
-        if (isTidy && entry.Elements is { HasCounters: true, IsPaged: false, Tree.IsPacked: true })
+        (bool isHeld, bool isTidy) = (context.Presence.IsHeld(entry.Partition), deltas.IsTidy(entry));
+        bool needsResets = elements.HasCounters && !entry.IsHidden && !(context.Cluster.IsAlone && isTidy);
+        bool retires = needsResets && isHeld && HasManyCounters(entry);
+        bool namesEarly = !isTidy && !retires &&
+            (isHeld ? LargeKeyLimits.CostOf(elements) <= call.WorkingBytes : elements.Counts.Total <= data.NamedRemovalsMax);
+        VersionVector? newest = isTidy || namesEarly ? null : FindNewest(elements, all);
+        if (needsResets && !retires && isTidy && elements is { IsPaged: false, Tree.IsPacked: true })
         {
             ResetCounters(entry);
         }
-        else if (entry.Elements!.HasCounters || !isTidy)
+        else if (namesEarly || (needsResets && !retires))
         {
-            RemoveByName(entry, all, onlyCounters: isTidy);
+            RemoveByName(entry, all, onlyCounters: !namesEarly);
         }
+
+        if (retires)
+        {
+            // Its timestamp names the hidden key.
+            deltas.Renew();
+        }
+
+        VersionVector deleted = newest is null ? deltas.Clear(entry, retires: retires) : ClearBeyond(entry, newest, retires);
+        if (!elements.Register.IsEmpty && deltas.IsBeyondVector(entry, elements.Register))
+        {
+            Effects.SetRegister(entry, deltas.RemoveRegister(entry));
+        }
+
+        if (retires && TryAnnounceMove(entry))
+        {
+            call.OnTakeBack(() => call.Needs.Retarget(elements, entry));
+            Retire(data, Effects, entry, deltas.Dot);
+        }
+        else
+        {
+            Effects.EmptyElements(entry);
+        }
+
+        return deleted;
+    }
+
+    /// <summary>Deletes the elements that a vector covers beyond the applied one, also those that have yet to come.</summary>
+    public VersionVector ClearBeyond(KeyEntry entry, VersionVector beyond, bool retires = false)
+    {
+        VersionVector deleted = deltas.Clear(entry, beyond, retires);
+        var clear = new PendingClear(entry.Partition, entry.Name, new ClearVector(deleted), deltas.Dot.Stamp);
+        call.AfterCommit(() => context.Remember(clear));
+        return deleted;
+    }
+
+    private static VersionVector FindNewest(Collection elements, IEnumerable<StoredElement> all)
+    {
+        var newest = new VersionVector();
+        foreach (RecordState record in all.Select(static element => element.State).Append(elements.Register))
+        {
+            IEnumerable<Dot> increments = record.HasCounter
+                ? record.ToCell().Slots.Where(static slot => slot.IsPresent).Select(static slot => new Dot(slot.Updated, slot.Origin))
+                : [];
+            foreach (Dot dot in record.LiveDots().Concat(increments))
+            {
+                newest.Raise(dot.Origin, dot.Stamp);
+            }
+        }
+
+        return newest;
+    }
+
+    private bool HasManyCounters(KeyEntry entry)
+    {
+        long records = entry.Elements!.Counts.Total;
+        long bytes = entry.Elements.PayloadBytes + (records * LargeKeyLimits.ResetNameCost(entry.Name));
+        if (records >= RetiredElementsMin)
+        {
+            (records, bytes) = (records + Effects.Records, bytes + Effects.Body.Length);
+        }
+
+        return call.Session is not null && !call.Flushes.HasAny && !entry.IsDamaged &&
+            (data.LargeKeys.IsLarge(records, bytes, data.Memory.BytesMax) || Effects.Limit.Exceeds(2 * records, 2 * bytes));
+    }
+
+    /// <returns>False if the call will run again.</returns>
+    private bool TryAnnounceMove(KeyEntry entry)
+    {
+        if (call.Needs.IsEmpty && !data.Moves.TryAddReplicated(entry.Partition, isOfPeer: false))
+        {
+            call.Needs.Obstacle = data.Moves;
+        }
+
+        return call.Needs.IsEmpty;
     }
 
     /// <summary>The same as <see cref="RemoveByName"/> for one block that is about to be emptied: nothing is copied.</summary>
@@ -98,15 +137,20 @@ internal sealed class CollectionDeletes(KeyspaceData data, CausalContext context
             RecordState left = deltas.Remove(entry, kind, ElementSuffix.NameIn(kind, suffix), PackedElements.StateAt(block, at));
             if (!left.IsEmpty)
             {
-                effects.SetElement(entry, suffix, left);
+                Effects.SetElement(entry, suffix, left);
             }
         }
     }
 
-    public void RemoveByName(KeyEntry entry, IEnumerable<StoredElement> all, bool onlyCounters)
+    private void RemoveByName(KeyEntry entry, IEnumerable<StoredElement> all, bool onlyCounters)
     {
-        List<StoredElement> named =
-            [.. all.Where(element => element.State.HasCounter || (!onlyCounters && deltas.IsBeyondVector(entry, element.State)))];
+        List<StoredElement> named = [];
+        foreach (StoredElement element in all.Where(one => one.State.HasCounter || (!onlyCounters && deltas.IsBeyondVector(entry, one.State))))
+        {
+            named.Add(element);
+            Effects.Limit.Check(named.Count, bytes: 0);
+        }
+
         foreach ((byte[] suffix, RecordState state) in named)
         {
             if (!entry.Elements!.Knows(suffix))
@@ -115,7 +159,7 @@ internal sealed class CollectionDeletes(KeyspaceData data, CausalContext context
             }
 
             RecordKind kind = data.Types.KindOf(suffix[0])!;
-            effects.SetElement(entry, suffix, deltas.Remove(entry, kind, ElementSuffix.NameIn(kind, suffix), state));
+            Effects.SetElement(entry, suffix, deltas.Remove(entry, kind, ElementSuffix.NameIn(kind, suffix), state));
         }
     }
 }

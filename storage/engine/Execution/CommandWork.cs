@@ -22,20 +22,6 @@ internal readonly ref struct CommandWork(CommandSpec command, CommandArgs args) 
 
     public bool CanRunAgain => command.CanRunAgain;
 
-    public long RequestBytes
-    {
-        get
-        {
-            long bytes = 0;
-            for (int i = 0; i < _args.Count; i++)
-            {
-                bytes += _args[i].Length;
-            }
-
-            return bytes;
-        }
-    }
-
     public GlanceUse GlanceUse => SessionGlances.UseBy(command, _args);
 
     public ReadOnlySpan<byte> FindRefusal(WriteRefusals refusals, CallTicket ticket) =>
@@ -68,11 +54,14 @@ internal readonly ref struct CommandWork(CommandSpec command, CommandArgs args) 
     public Reply Run(EngineCall call, ISession session, RespWriter writer, CallRetry retry)
     {
         call.BeginCommand(command, _args);
-        call.Slicing = command.Slicing;
-        Reply reply = ResetsTooMuch(call) && call.TryRunInSlices() ? Reply.None : call.Run(command, new CommandCall(command, _args, call, writer, session, retry));
-        if (call.Slicing == Slicing.Elements)
+        (Reply reply, bool isLarge) = (Reply.None, false);
+        try
         {
-            call.SliceIfLoadedTooMuch(command, _args);
+            reply = call.Run(command, new CommandCall(command, _args, call, writer, session, retry));
+        }
+        catch (LargeResultException)
+        {
+            isLarge = true;
         }
 
         if (call.Needs.HasKeys && !MayAccessValues())
@@ -81,7 +70,13 @@ internal readonly ref struct CommandWork(CommandSpec command, CommandArgs args) 
         }
 
         call.EndCommand(command, _args);
-        call.DeferIfSliced();
+        if (isLarge && call.Needs.IsEmpty)
+        {
+            // Only now is it known that the command runs on this node, and sees the writes that precede it.
+            (call.Ticket!.WantsBuild, call.Ticket.Seed) = (true, (ulong)call.Random.Next());
+            call.RunElsewhere();
+        }
+
         return reply;
     }
 
@@ -106,9 +101,4 @@ internal readonly ref struct CommandWork(CommandSpec command, CommandArgs args) 
 
     private bool MayAccessValues() => RunsCommands || command.Keys.FirstUse == KeyUse.None ||
         ((command.Keys.UseFinder?.Invoke(_args) ?? (command.Keys.FirstUse | command.Keys.RestUse)) & KeyUse.Access) != 0;
-
-    /// <summary>Whether the elements that it names may be counters whose resets, each with the key's name, exceed the working memory.</summary>
-    private bool ResetsTooMuch(EngineCall call) =>
-        call.Slicing == Slicing.Elements && _args[command.Keys.First] is var name && LargeKeyLimits.ResetNameCost(name) is > 0 and int cost &&
-        (long)cost * _args.Count > call.WorkingBytes && call.Holds(name) && EngineCall.Find(call.Open(name)) is { } entry && call.ResetBytesOf(entry) > 0;
 }

@@ -21,14 +21,8 @@ internal sealed class DirectReads(EngineCall call, KeyspaceData data, ColdReader
     /// <summary>Many commands miss twice whatever others do.</summary>
     private const int LostRacesMax = 2;
 
-    /// <summary>So many short elements are loaded for a write however small the budget.</summary>
-    private const int ShortElementsMin = 16 * 1024;
-
     private Cache? _cache;
     private HeapMeter _loaded = new(data.Room);
-
-    // The allowance of a call that reads directly, for which only the elements that it writes are still loaded.
-    private long _writeAllowance = long.MaxValue;
 
     public bool IsActive => _cache is not null;
 
@@ -40,10 +34,7 @@ internal sealed class DirectReads(EngineCall call, KeyspaceData data, ColdReader
 
     public void Begin(CallTicket? ticket) => _cache = ticket is { Supplies.ReadsDirectly: true } ? new Cache() : null;
 
-    public void End() => (_cache, _writeAllowance) = (null, long.MaxValue);
-
-    /// <summary>A limit on loads holds only for the command that has set it. One that cannot run in slices would never get its data.</summary>
-    public void BeginCommand() => _writeAllowance = long.MaxValue;
+    public void End() => _cache = null;
 
     /// <summary>Decides how a call gets what it has missed.</summary>
     /// <returns>True if it reads directly from now on, and can be retried at once.</returns>
@@ -52,7 +43,7 @@ internal sealed class DirectReads(EngineCall call, KeyspaceData data, ColdReader
         supplies.ChargeTo(data.Supplies);
         bool starts = supplies.IsExhausted;
         supplies.ReadsDirectly |= starts;
-        supplies.Allowance = supplies.ReadsDirectly ? _writeAllowance : Allowance;
+        supplies.Allowance = supplies.ReadsDirectly ? call.WriteLimit : Allowance;
         return starts;
     }
 
@@ -60,7 +51,7 @@ internal sealed class DirectReads(EngineCall call, KeyspaceData data, ColdReader
     /// first element, which only one of them gets: without this, each pop would cost a read per consumer.</summary>
     public bool IsStarving(CallTicket ticket)
     {
-        if (call.Needs is not { IsOfStore: true, Collection: { } entry } || ticket.ExpiredKey is not null)
+        if (call.Needs is not { IsOfStore: true, Collection: { } entry })
         {
             return false;
         }
@@ -68,28 +59,6 @@ internal sealed class DirectReads(EngineCall call, KeyspaceData data, ColdReader
         // A long walk still gives way to others.
         ticket.Supplies.NoteMiss(entry);
         return ticket is { MustNotBlock: false, Supplies: { LostRaces: >= LostRacesMax, Misses: < CallPages.MissesMax, IsExhausted: false } };
-    }
-
-    /// <summary>Limits what is loaded for a command that can run in slices instead. Thousands of short elements always fit, and so do old values
-    /// about as large as the new ones.</summary>
-    /// <returns>Whether it has reached that limit.</returns>
-    public bool HasLoadedTooMuch(CommandSpec command, CommandArgs args)
-    {
-        long request = Math.Min((long)args.Count * CallSupplies.ItemBytes, Math.Max(2 * Allowance, ShortElementsMin * CallSupplies.ItemBytes));
-        for (int i = 0; i < args.Count; i++)
-        {
-            request += command.Has(CommandFlags.DenyOom) ? args[i].Length : 0;
-        }
-
-        _writeAllowance = (3 * Allowance) + (2 * request);
-        return IsActive && call.Ticket!.Supplies.Bytes >= _writeAllowance;
-    }
-
-    /// <summary>The same for a command whose transaction runs in slices only if it overflows.</summary>
-    public void LimitLoads(CostLimit limit)
-    {
-        _writeAllowance = limit.Max;
-        limit.Check(call.Ticket!.Supplies.Bytes);
     }
 
     /// <summary>Provides what a command of a script or transaction has missed, without parking the call.</summary>

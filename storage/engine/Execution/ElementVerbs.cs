@@ -21,19 +21,12 @@ internal sealed class ElementVerbs(EngineCall call, CallDeltas deltas, CallEffec
     private readonly RecordWriter _merged = new(64);
     private readonly TreeCursors _cursors = new(call);
 
-    // The memory of the counters that the call has reset by deleting their collections.
-    private long _resetBytes;
-
     /// <summary>Whether the command that runs may still look at values that it has read: none is overwritten then.
     /// </summary>
     public bool AreValuesRead { get; set; }
 
     /// <summary>The call is over, and with it all walks.</summary>
-    public void End()
-    {
-        _cursors.Release();
-        _resetBytes = 0;
-    }
+    public void End() => _cursors.Release();
 
     public bool TryGet(KeyEntry entry, RecordKind kind, ReadOnlySpan<byte> element, out ElementValue value)
     {
@@ -233,36 +226,19 @@ internal sealed class ElementVerbs(EngineCall call, CallDeltas deltas, CallEffec
     }
 
     /// <summary>Deletes the collection.</summary>
-    public void Clear(KeyEntry entry)
-    {
-        bool hasExpired = call.HasExpired(entry);
-        if (hasExpired && call.ResetBytesOf(entry) > call.WorkingBytes && call is { Session: not null, Ticket: { ExpiredKey: null } ticket })
-        {
-            call.Needs.Obstacle ??= new ExpiredKey(ticket, entry.Name);
-        }
-        else if (!hasExpired && call.Slicing is Slicing.Replacement or Slicing.Content && ExceedsWorkingBytes(entry))
-        {
-            call.Reservations.WantsSlices = true;
-        }
-        else
-        {
-            _resetBytes += call.ResetBytesOf(entry);
-            deletes.Delete(entry, entry.IsDamaged ? [] : ElementsOf(entry), call, call.Direct.IsActive);
-            return;
-        }
+    /// <returns>The vector of the delete.</returns>
+    public VersionVector Clear(KeyEntry entry) => deletes.Delete(entry, entry.IsDamaged ? [] : ElementsOf(entry));
 
-        // This run will be rolled back. The key is emptied only so that its handler can finish.
-        effects.EmptyElements(entry);
+    /// <summary>Resets counter slots that a delete has seen, whatever the element holds by now.</summary>
+    public void Reset(KeyEntry entry, RecordKind kind, ReadOnlySpan<byte> element, IEnumerable<CounterSlot> slots)
+    {
+        ReadOnlySpan<byte> suffix = Suffix(kind, element);
+        RecordState old = Get(entry, suffix, out ElementTree.Position at);
+        effects.SetElement(entry, suffix, at, old, deltas.Reset(entry, kind, element, old, slots));
     }
 
-    /// <summary>Whether the counters of a key, with those that the call has reset already, are too many to be reset by it.</summary>
-    public bool ExceedsWorkingBytes(KeyEntry entry) => call.ResetBytesOf(entry) is > 0 and long bytes && _resetBytes + bytes > call.WorkingBytes;
-
-    /// <summary>Resets those of some elements that are counters, whether or not readers see them.</summary>
-    public void ResetCounters(KeyEntry entry, List<StoredElement> elements) => deletes.RemoveByName(entry, elements, onlyCounters: true);
-
     /// <summary>See <see cref="CollectionDeletes.ClearBeyond"/>.</summary>
-    public void ClearBeyond(KeyEntry entry, VersionVector beyond) => deletes.ClearBeyond(entry, beyond, call);
+    public void ClearBeyond(KeyEntry entry, VersionVector beyond) => deletes.ClearBeyond(entry, beyond);
 
     /// <summary>Removes elements whose own deadline has passed, the key with the last of them.</summary>
     /// <returns>The tag of one that was removed, 0 when none was.</returns>

@@ -33,10 +33,10 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
     private readonly CallDeltas _deltas;
     private readonly ValueVerbs _values;
     private readonly ValuePatches _patches;
-    private readonly CallRenames _renames;
     private readonly PagedValueReads _paged;
     private readonly ElementVerbs _elements;
     private readonly CallLeases _leases;
+    private readonly InlineResult _result;
     private readonly List<KeyEntry> _expired = [];
     private readonly List<Action> _undos = [];
 
@@ -81,17 +81,11 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
         _deltas = new CallDeltas(context, _effects);
         _values = new ValueVerbs(_deltas, _effects);
         _paged = new PagedValueReads(data, Needs, () => Session is null || Direct!.IsActive);
-        _renames = new CallRenames(this, data, context, _deltas, _effects, Needs, new RenamedTombstones(data, tombstones))
-        {
-            HasFlushed = () => Flushes!.HasAny,
-            ForWrite = key => Keys!.ForWrite(key),
-        };
-        _elements = new ElementVerbs(this, _deltas, _effects, _types, new CollectionDeletes(data, context, _deltas, _effects));
-        _patches = new ValuePatches(context, _deltas, _effects, _paged, _renames, Needs, _elements.Clear);
+        _elements = new ElementVerbs(this, _deltas, _effects, _types, new CollectionDeletes(this, data, context, _deltas));
+        _patches = new ValuePatches(context, _deltas, _effects, _paged, entry => _elements.Clear(entry));
         Ranges = new CallRanges(this, data, context, _deltas, _elements);
-        (_effects.AwaitSweep, _effects.CopyInstead) = (Ranges.AwaitSweep, _renames.CopyInstead);
+        _effects.AwaitSweep = Ranges.AwaitSweep;
         Notices = new CallNotices(notifications);
-        Reservations = new CallReservations(data.Reservations, Needs, Notices);
         BlindWrites = new CallBlindWrites(data, context, _deltas, _effects, _values, Needs, Notices);
         _leases = new CallLeases(data, context, Footprint, Needs, BlindWrites);
         Expiry = new CallExpiry(this, data, context, _deltas, _values, _elements);
@@ -101,6 +95,7 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
         Needs.BytesMax = Direct.MissedBytesMax;
         Pages = new CallPages(data, reader, Needs, _effects, Direct);
         Flushes = new CallFlushes(this, data, context, _deltas);
+        _result = new InlineResult(this, data);
     }
 
     public override long Now => _now;
@@ -182,7 +177,7 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
         long count = Flushes.AwaitsSweep(space) ? 0 : _presence.Count(_data, space).Keys;
         foreach (KeyEntry entry in _effects.Touched)
         {
-            if (_presence.IsHere(entry.Partition) && StoredName.SpaceOf(entry.Name) == space)
+            if (!entry.IsHidden && _presence.IsHere(entry.Partition) && StoredName.SpaceOf(entry.Name) == space)
             {
                 count += (entry.HasContent ? 1 : 0) - (entry.IsCounted ? 1 : 0);
             }
@@ -208,10 +203,14 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
 
     public CallNotices Notices { get; }
 
-    public CallReservations Reservations { get; }
+    /// <summary>The large result that takes effect with the commit, if the call publishes one.</summary>
+    public Publication? Publication { get; private set; }
 
-    /// <summary>That of the command, unless its handler has asked for slices itself. A nested command has at most <see cref="Slicing.Ranges"/>.</summary>
-    public Slicing Slicing { get; set; }
+    /// <summary>Whether the call only completes an earlier delete, so that clients are notified only if a count changes.</summary>
+    public bool CompletesDelete { get; set; }
+
+    /// <summary>The memory that the call's writes, and the old values that they load, may take.</summary>
+    public long WriteLimit => _effects.Limit.Max;
 
     public DirectReads Direct { get; }
 
@@ -258,16 +257,20 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
     {
         Session = session;
         _swapped = null;
-        Slicing = Slicing.None;
+        (Publication, CompletesDelete) = (null, false);
         _leases.Begin();
         Footprint.KeepTo(ticket);
         Flushes.Truncate(0);
         Database = session?.Database;
         _effects.Room = session is null ? null : _data.Room;
+        if (session is not null && dot != default && ticket is { IsOfMaster: false, Reservation: null })
+        {
+            _effects.Limit.Max = _data.LargeKeys.WriteLimit;
+        }
+
         _sessionNoTouch = noTouch;
         Keys.Begin(noTouch);
         _runsCommands = runsCommands;
-        _renames.Begin(ticket, runsCommands);
         if (runsCommands)
         {
             _repeated.Begin(ticket);
@@ -304,6 +307,7 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
     /// <summary>The handler is done with it, whatever came of it.</summary>
     public void End()
     {
+        _result.End();
         _elements.End();
         Direct.End();
         BlindWrites.Reset();
@@ -384,7 +388,6 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
         }
 
         _isFirstStep = false;
-        Direct.BeginCommand();
         _began = _kept = Save();
         _depth++;
         int resting = Keys.Blocks.Count;
@@ -393,19 +396,12 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
 
         // What would wait does not: in Redis's words, it behaves as if its timeout had passed.
         CallRetry retry = command.Has(CommandFlags.Blocking) ? CallRetry.TimedOut : CallRetry.None;
-        Slicing = command.Slicing == Slicing.Ranges && MayRunInSlices ? Slicing.Ranges : Slicing.None;
         (Found, found) = (found, Found);
         reply = Run(command, new CommandCall(command, args, this, writer, session, retry));
         (Found, found) = (found, Found);
         Invariant.That(reply.Kind != ReplyKind.Wait, "a command that another runs does not wait");
-        if (command.Slicing == Slicing.Elements)
-        {
-            SliceIfLoadedTooMuch(command, args);
-        }
-
-        _effects.Limit.Check(_effects.Cost);
+        CheckWriteLimit();
         EndCommand(command, args);
-        DeferIfSliced();
         bool isDone = Needs.IsEmpty;
         _repeated.Step = isDone ? _repeated.Step + 1 : step;
         if (!isDone)
@@ -449,7 +445,8 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
         {
             return command.Run(call);
         }
-        catch (Exception e) when (e is not OutOfMemoryException && Keys.Blocks.FindDamaged(_data) is { } name)
+        catch (Exception e) when (e is not (OutOfMemoryException or LargeResultException or WriteLimitException) &&
+            Keys.Blocks.FindDamaged(_data) is { } name)
         {
             throw ElementBundle.FailureOf(name);
         }
@@ -462,6 +459,7 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
     /// <summary>The handler of a command has returned.</summary>
     public void EndCommand(CommandSpec command, CommandArgs args)
     {
+        _effects.Limit.MayBuild = false;
         _deltas.PassInsertions();
         if (!Footprint.IsFollowing)
         {
@@ -494,56 +492,55 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
 
     public override bool MayBlock => _ticket is not { TakesLong: false };
 
-    public override bool TryRunInSlices()
+    /// <exception cref="WriteLimitException">The call has written too much, or loaded too much to overwrite it.</exception>
+    public void CheckWriteLimit()
     {
-        Slicing = Slicing == Slicing.Elements ? Slicing : Slicing.None;
-        Reservations.WereSlicesDenied |= !MayRunInSlices;
-        return Reservations.WantsSlices |= MayRunInSlices;
-    }
-
-    /// <summary>Whether it is a transaction or script that can run in slices if it does not fit in memory. It can only once.</summary>
-    public bool MayOverflow => _runsCommands && _ticket is { IsOfMaster: false, HasRunInSlices: false, HasRoom: not false };
-
-    /// <remarks>The meter estimates twice as much as <see cref="CallEffects.Cost"/>.</remarks>
-    protected override void CheckWrites(long bytes) => _effects.Limit.Check(bytes / 2);
-
-    /// <summary>Where others could see a part of a transaction or script, it stays in memory until it overflows.</summary>
-    private bool MayRunInSlices => !_runsCommands || (MayOverflow && IsAlone && !_data.HasFollowers());
-
-    public override bool HasRunInSlices => !_runsCommands && _ticket is { HasRunInSlices: true };
-
-    /// <summary>Asks for slices if a command of <see cref="Slicing.Elements"/> has loaded more than its working memory.</summary>
-    public void SliceIfLoadedTooMuch(CommandSpec command, CommandArgs args)
-    {
-        if (Needs.IsOfStore && MayRunInSlices && Direct.HasLoadedTooMuch(command, args))
+        _effects.Limit.Check(_effects.Records, _effects.Body.Length);
+        if (Direct.IsActive && Needs.IsOfStore && _ticket!.Supplies.Bytes >= WriteLimit)
         {
-            Needs.Clear();
-            Reservations.WantsSlices = true;
-        }
-        else if (Needs.IsOfStore && MayOverflow && !MayRunInSlices)
-        {
-            Direct.LimitLoads(_effects.Limit);
+            throw new WriteLimitException();
         }
     }
 
-    /// <summary>Ends a run that has asked for slices and missed nothing. Only then is it known that the command runs on this node, and
-    /// that it sees the writes that precede it.</summary>
-    public void DeferIfSliced()
+    public override ResultBuilder Replace(Key key) => _result.Begin(key);
+
+    /// <summary>Replaces a key by a hidden one with the commit. The call must not use either of them afterwards.</summary>
+    public void Publish(Key result, Key key, long deadline)
     {
-        if (Reservations.WantsSlices && Needs.IsEmpty)
+        KeyEntry entry = Keys.ForWrite(key);
+        if (_types.Single is { } single)
         {
-            (_ticket!.WantsSlices, _ticket.Slicing, _ticket.Seed) = (true, _runsCommands ? Slicing.None : Slicing, (ulong)Random.Next());
-            RunElsewhere();
+            _values.Remove(entry, single.Kind);
+            _values.RemoveHidden(entry, single.Kind);
+        }
+
+        // Also if it is empty here: a replica may have elements whose removal is still on its way.
+        entry.Elements ??= new Collection(_types);
+        VersionVector deleted = _elements.Clear(entry);
+        if (Needs.IsEmpty && !_data.Moves.TryAddReplicated(entry.Partition, isOfPeer: false))
+        {
+            Needs.Obstacle = _data.Moves;
+        }
+
+        if (Needs.IsEmpty)
+        {
+            KeyEntry built = Find(result)!;
+            _effects.Touch(built);
+            Publication = new Publication(_data, _context, _reader, _deltas.Publish(built, entry, deleted, deadline), built, entry);
         }
     }
+
+    /// <summary>The call has written a key, which a node that only caches it must keep until the owners have the write.</summary>
+    public void NoteWritten(KeyEntry entry) => _presence.NoteWritten(entry, Dot.Stamp);
 
     /// <remarks>Until a call reads directly, its allowance limits what is loaded for it.</remarks>
     public override long HeldBytes(Key key) => !Direct.IsActive || Find(key) is not { Elements: { } elements } ? 0
         : elements.IsPaged ? (2 * ElementPageCache.BytesAtLeast) + elements.AverageBytes
         : elements.Cost;
 
-    public override bool IsLarge(Key key) =>
-        SeenUnswept(key) is { Elements: { } elements, Value.IsVisible: false } && _data.LargeKeys.IsLarge(elements, IsAlone, _data.Memory.BytesMax);
+    /// <summary>Whether a key is too large to be copied within a call.</summary>
+    public bool IsLarge(Key key) => SeenUnswept(key) is { } entry &&
+        LargeKeyLimits.SizeOf(_data, entry) is var (records, bytes) && _data.LargeKeys.IsLarge(records, bytes, _data.Memory.BytesMax);
 
     public override void TakeBackAll()
     {
@@ -618,9 +615,9 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
 
     private Key Open(ReadOnlySpan<byte> name, scoped in KeyIdentity key, int space, bool isReadOnly = false)
     {
-        if (Reservations.AreChecked)
+        if (!_data.Reservations.IsEmpty && Session is not null)
         {
-            Reservations.Check(key.Name);
+            Needs.Obstacle ??= _data.Reservations.Find(name, isWrite: _deltas.Dot != default, _ticket!.Reservation);
         }
 
         Key opened = Keys.Open(name, key, space, isReadOnly);
@@ -738,11 +735,6 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
         return IsSingle(kind) && Seen(key) is { } entry && _patches.TryPatch(entry, kind, offset, bytes, meaning);
     }
 
-    public override bool NeedsParts(Key key, RecordKind kind, int length) => ValuePatches.NeedsParts(_data, kind, length);
-
-    /// <inheritdoc cref="ValuePatches.MayPatch"/>
-    public bool MayPatch(Key key, PatchKind meaning) => Seen(key) is { } entry && _patches.MayPatch(entry, _types.Single!.Kind, meaning);
-
     /// <summary>Patches the value that a write has put, unless that has been replaced or removed since.</summary>
     public void PatchWrite(Key key, RecordKind kind, Dot write, int offset, ReadOnlySpan<byte> bytes, PatchKind meaning)
     {
@@ -836,15 +828,6 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
         return existed;
     }
 
-    /// <remarks>The counters of an expired key are left to <see cref="ExpiredCounters"/>.</remarks>
-    public override bool IsCostlyToDiscard(Key key) => Find(key) is { } entry && !HasExpired(entry) && _elements.ExceedsWorkingBytes(entry);
-
-    /// <summary>The memory that it takes to reset the counters of a key by name; 0 if a delete need not do that.</summary>
-    public long ResetBytesOf(KeyEntry entry) => !IsAlone && entry.Elements is { HasCounters: true } ? LargeKeyLimits.ResetCostOf(entry) : 0;
-
-    /// <summary>Whether a key, or each of its elements, is past its deadline.</summary>
-    public bool HasExpired(KeyEntry entry) => _moment.IsPast(entry.Deadline) || entry.IsHollow;
-
     public override bool Discard(Key key)
     {
         bool existed = Delete(key);
@@ -889,16 +872,16 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
     {
         if (!IsAlone)
         {
-            // Replicas sweep at their own pace, so their keys match only afterwards. Few survivors are copied instead.
-            bool isCopied = SeenUnswept(source) is { Elements.Hidden: not null, Value.IsVisible: false } && !IsLarge(source);
-            return !isCopied && Seen(source) is { } renamed && _renames.TryRename(source, renamed, destination, Find(destination));
+            return false;
         }
 
         bool isValue = SeenUnswept(source) is { } entry && _data.LargeKeys.IsMoved(entry.Value.Length, _data.Memory.BytesMax) && ValueMove.CanMove(_data, entry);
         bool isCostlyToCopy = Direct.IsActive && SeenUnswept(source) is { Elements.IsPaged: true, Value.IsVisible: false };
 
         // Redis replicas get a change key by key, in no order, so a RENAME has to be all of it.
-        if (!(isValue || isCostlyToCopy || IsLarge(source)) || Flushes.HasAny || (_data.Moves.HasReplicas() && (_runsCommands || !_effects.IsEmpty)) ||
+        bool isLarge = SeenUnswept(source) is { Elements: { } elements, Value.IsVisible: false } &&
+            _data.LargeKeys.IsMoved(elements, _data.Memory.BytesMax);
+        if (!(isValue || isCostlyToCopy || isLarge) || Flushes.HasAny || (_data.Moves.HasReplicas() && (_runsCommands || !_effects.IsEmpty)) ||
             StoredName.SpaceOf(StoredNameOf(source)) != StoredName.SpaceOf(StoredNameOf(destination)))
         {
             return false;
@@ -1067,21 +1050,9 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
     /// each checkpoint would outdate them all.</summary>
     private bool ReadsKeysInline => _ticket?.Supplies.Misses >= CallPages.MissesMax;
 
-    public override void FlushDatabase()
-    {
-        if (Reservations.AllowsFlush(_space))
-        {
-            Flushes.Add(_space);
-        }
-    }
+    public override void FlushDatabase() => Flushes.Add(_space);
 
-    public override void FlushAll()
-    {
-        if (Reservations.AllowsFlush(space: null))
-        {
-            Flushes.Add(space: null);
-        }
-    }
+    public override void FlushAll() => Flushes.Add(space: null);
 
     public override byte[] StoredNameOf(Key key) => Keys.StoredNameOf(key);
 

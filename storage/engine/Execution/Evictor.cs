@@ -9,18 +9,16 @@ namespace Marekvs.Storage.Engine.Execution;
 
 /// <summary>Deletes keys while the data is beyond its bound, and tells the writes that wait whether there is room. It
 /// deletes as DEL does, so journal, peers, watches and tracking need know nothing of eviction.</summary>
-/// <remarks><c>evictInSlices</c> takes the database and name of a key that is too costly to delete in one call.
-/// <c>schedule</c> starts background work.</remarks>
+/// <remarks><c>schedule</c> starts background work.</remarks>
 internal sealed class Evictor(
     KeyspaceData data, CausalContext context, CallRunner runner, VictimChoice choice, SharedUsage usage, LedgerTrimmer trimmer,
-    Func<int, byte[], Task<bool>> evictInSlices, Func<Action, Task> schedule)
+     Func<Action, Task> schedule)
 {
     private readonly EvictionPlan _plan =
         new(context.Presence.IsHere, partition => usage.IsInEvictingRegion && context.Cluster.Leads(partition));
 
     private readonly List<Action<bool>> _waiting = [];
     private readonly List<Victim> _victims = [];
-    private readonly List<(int Database, byte[] Name)> _costly = [];
     private readonly CallTicket _ticket = new();
     private readonly RespWriter _reply = new(capacity: 256);
     private readonly NodeSession _session = new() { IsEvictor = true };
@@ -108,19 +106,11 @@ internal sealed class Evictor(
             await _ticket.WhenReady().ConfigureAwait(false);
         }
 
-        bool succeeded = _reply.Written is not [(byte)'-', ..];
-        for (int i = 0; succeeded && i < _costly.Count; i++)
-        {
-            succeeded = await evictInSlices(_costly[i].Database, _costly[i].Name).ConfigureAwait(false);
-            Interlocked.Add(ref _evicted, succeeded ? 1 : 0);
-        }
-
-        return succeeded;
+        return _reply.Written is not [(byte)'-', ..];
     }
 
     private Reply Delete(EngineCall call, KeyLedger ledger, UsageMarks marks)
     {
-        _costly.Clear();
         if (data.Ledger?.Marks != marks)
         {
             // They were chosen under other settings.
@@ -131,19 +121,10 @@ internal sealed class Evictor(
         _victims.RemoveAll(victim => ledger[victim.Partition].Find(victim.Row.Hash) is var row &&
             (row.IsEmpty || row.Mark != victim.Row.Mark || row.IsVolatile != victim.Row.IsVolatile));
         int evicted = 0;
-        List<Victim> deleted = [];
+        List<Victim> deleted = [.. _victims];
         foreach (Victim victim in _victims)
         {
-            Key key = call.OpenStored(victim.Name);
-            if (key.Exists && call.ResetBytesOf(EngineCall.Find(key)!) > call.WorkingBytes &&
-                data.Databases.NumberOf(StoredName.SpaceOf(victim.Name)) is >= 0 and int database)
-            {
-                _costly.Add((database, key.Name.ToArray()));
-                continue;
-            }
-
-            deleted.Add(victim);
-            if (call.Delete(key))
+            if (call.Delete(call.OpenStored(victim.Name)))
             {
                 call.Notices.Add(KeyspaceEvents.Evicted, "evicted", victim.Name);
                 evicted++;

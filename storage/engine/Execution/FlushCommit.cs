@@ -123,5 +123,5 @@ internal sealed class FlushCommit(KeyspaceData data, CausalContext context, Chan
         IsCovered(partition, data.CountIn(space, partition), slice.WrittenThrough, slice.ChangedThrough, vector, common);
 
     private bool IsCovered(ushort partition, long keys, Stamp written, Stamp changed, VersionVector vector, Stamp common) =>
-        (keys == 0 && !data.Tombstones.HasIn(partition)) || SliceCoverage.IsCovered(context, partition, written, changed, vector, common);
+        (keys == 0 && !data.Tombstones.HasIn(partition) && !data.Hidden.HasIn(partition)) || SliceCoverage.IsCovered(context, partition, written, changed, vector, common);
 }

@@ -28,9 +28,6 @@ internal interface ICallWork
     /// <summary>Whether it can be repeated after failing at any point. See <see cref="CommandSpec.CanRunAgain"/>.</summary>
     bool CanRunAgain { get; }
 
-    /// <summary>The length of all its arguments.</summary>
-    long RequestBytes { get; }
-
     /// <summary>Whether a glance at keys that are held elsewhere is enough.</summary>
     GlanceUse GlanceUse { get; }
 

@@ -94,7 +94,7 @@ internal readonly struct KeyCopying(EngineCall call, ElementVerbs elements, KeyT
     }
 
     /// <summary>Copies what a trim has left, in the order of its range. Their size is only estimated, so the call may have to wait for the
-    /// sweep after all, and can then run in slices.</summary>
+    /// sweep after all, and can then build its result in the background.</summary>
     private void CopySurvivors(Key source, KeyEntry from, RecordKind kind, RecordKind order, Key destination)
     {
         long bytes = 0;

@@ -51,11 +51,10 @@ internal sealed class PagedCursor : RecordCursor
     {
         (_call, _entry, _tag, _reverse, _isFromEnd) = (call, entry, tag, reverse, isFromEnd);
 
-        // A command that removes many elements by name would adopt page after page, and never reach its limit. One that
-        // writes many keys would hold a page of each.
+        // A command that writes many keys would hold a page of each.
         _isAdopting = isFromEnd && (call.IsReading
             ? !call.Direct.IsActive && call.KindOf(tag) is { IsScannedOften: true }
-            : !(call.Direct.IsActive && (call.Slicing == Slicing.Elements || call.Pages.IsMedium(entry))));
+            : !(call.Direct.IsActive && call.Pages.IsMedium(entry)));
         _place = _runStart = (bound, IsPassed: false);
     }
 

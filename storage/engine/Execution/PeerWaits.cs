@@ -96,9 +96,6 @@ internal sealed class PeerWaits(IKeyLeases leases, Action resume, TimeProvider t
         leases.RaiseFence(fence);
     }
 
-    /// <summary>Leaves it to the caller to release the lock.</summary>
-    public Fence? DetachLock() => Interlocked.Exchange(ref _fence, null);
-
     public void Unlock()
     {
         if (_fence is { } fence)

@@ -27,8 +27,6 @@ internal readonly struct TransactionWork(Transaction transaction, TimeProvider t
 
     public bool CanRunAgain => transaction.CanRunAgain;
 
-    public long RequestBytes => transaction.Bytes;
-
     public ReadOnlySpan<byte> FindRefusal(WriteRefusals refusals, CallTicket ticket) =>
         transaction.Writes ? refusals.Find(FreesSpace, ticket) : [];
 

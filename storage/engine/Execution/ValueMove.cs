@@ -13,7 +13,7 @@ internal static class ValueMove
         source is { Doubt: null, Value.HasCounter: false, Elements: not { IsVisible: true } } && data.Types.Single?.Kind is { Copy: null } &&
         source.Value.TryGetLive(source.Value.Dot, out CellDot value) && data.ValuePages.CanPage(value);
 
-    /// <summary>Replaces the content of one key by the value and deadline of another in the same space, which is left empty.
+    /// <summary>Replaces the content of one key by the value and expiry time of another in the same space, which is left empty.
     /// Both shards are locked, and the move is announced to <see cref="HeadMoves"/>.</summary>
     /// <param name="data">The data.</param>
     /// <param name="effects">Receives the undo steps.</param>
@@ -22,19 +22,32 @@ internal static class ValueMove
     /// <param name="dot">The new write.</param>
     public static void Apply(KeyspaceData data, CallEffects effects, KeyEntry source, KeyEntry destination, Dot dot)
     {
+        if (destination != source)
+        {
+            effects.Drop(destination);
+        }
+
+        MoveValue(data, effects, source, destination, dot, source.Value.Deadline, survivors: new Cell());
+    }
+
+    /// <summary>The same, but the destination keeps its elements, and the value is joined with a record without paged payloads.
+    /// </summary>
+    public static void MoveValue(
+        KeyspaceData data, CallEffects effects, KeyEntry source, KeyEntry destination, Dot dot, long deadline, Cell survivors)
+    {
         bool isLive = source.Value.TryGetLive(source.Value.Dot, out CellDot value);
         Invariant.That(isLive, "only a visible value is moved");
         var moved = new Cell();
         moved.AddDot(value with { Origin = dot.Origin, Stamp = dot.Stamp, State = DotState.Live });
-        if (source.Value.Deadline != Cell.NoDeadline)
+        if (deadline != Cell.NoDeadline)
         {
-            moved.AddDeadline(new CellDeadline(dot.Origin, dot.Stamp, source.Value.Deadline));
+            moved.AddDeadline(new CellDeadline(dot.Origin, dot.Stamp, deadline));
         }
 
-        // Only a replay can find any, which the sweeper had discarded by then.
+        // Repair sends the parts of incoming values again.
         source.Incoming = destination.Incoming = null;
+        moved.Join(survivors);
         effects.Drop(source);
-        effects.Drop(destination);
         effects.SetValue(destination, data.Types.Single!.Kind.Tag, RecordState.From(moved, sharesPayload: true));
         effects.SwapStoredValues(source, destination, value.Dot, dot);
         HeadMove.ShareRows(data, source, destination);

@@ -8,17 +8,13 @@ namespace Marekvs.Storage.Engine.Execution;
 
 /// <summary>Changes a part of a key's single record at the cost of that part, where that can be done.</summary>
 internal sealed class ValuePatches(
-    CausalContext context, CallDeltas deltas, CallEffects effects, PagedValueReads reads, CallRenames renames, ColdNeeds needs, Action<KeyEntry> clearElements)
+    CausalContext context, CallDeltas deltas, CallEffects effects, PagedValueReads reads, Action<KeyEntry> clearElements)
 {
     /// <summary>Up to here it is as cheap to write the whole, and the record stays a plain one.</summary>
     public const int WholeBytesMax = 1024;
 
     /// <summary>So it is when more than this part of the value changes.</summary>
     private const int PatchedPartMax = 4;
-
-    /// <summary>See <see cref="Key.NeedsParts"/>.</summary>
-    public static bool NeedsParts(KeyspaceData data, RecordKind kind, int length) =>
-        data.LargeKeys.IsLarge(length, data.Memory.BytesMax) && kind == data.Types.Single?.Kind && kind is { Merge: null, Test: null, Copy: null };
 
     /// <returns>False when the whole has to be written.</returns>
     public bool TryPatch(KeyEntry entry, RecordKind kind, int offset, ReadOnlySpan<byte> bytes, PatchKind meaning)
@@ -34,17 +30,14 @@ internal sealed class ValuePatches(
             clearElements(entry);
         }
 
-        if (NeedsTakeOver(entry, meaning))
+        if (NeedsRewrite(entry, meaning))
         {
-            return renames.TryTakeOver(entry) && (!needs.IsEmpty || TryPatch(entry, kind, offset, bytes, meaning));
+            return false;
         }
 
         Write(entry, kind, value, offset, bytes, meaning);
         return true;
     }
-
-    /// <summary>Whether a key's value can be patched as it is.</summary>
-    public bool MayPatch(KeyEntry entry, RecordKind kind, PatchKind meaning) => TakesPatches(entry, kind, out _) && !NeedsTakeOver(entry, meaning);
 
     /// <summary>Patches a live dot, visible or not.</summary>
     public void Write(KeyEntry entry, RecordKind kind, in CellDot value, int offset, ReadOnlySpan<byte> bytes, PatchKind meaning)
@@ -63,7 +56,7 @@ internal sealed class ValuePatches(
     private static bool TakesPatches(KeyEntry entry, RecordKind kind, out CellDot value) => entry.Value.TryGetLive(entry.Value.Dot, out value) &&
         value.State != DotState.LiveUnion && kind is { Merge: null, Test: null };
 
-    private bool NeedsTakeOver(KeyEntry entry, PatchKind meaning) =>
+    private bool NeedsRewrite(KeyEntry entry, PatchKind meaning) =>
         !IsSettled(entry) || (meaning == PatchKind.Text && entry.Value.Origin != context.Origin && !context.Cluster.IsAlone);
 
     /// <summary>A short value takes a patch only from the call that wrote it, for a gap that is too long to be written.</summary>

@@ -46,13 +46,7 @@ internal sealed class ChangeCommands(KeyspaceData data, PartitionSet partitions,
 
     private void AddKeys(CallEffects effects, CallFlushes? flushes, long passed)
     {
-        if (effects.Renames.Count > 0)
-        {
-            AddRenamedKeys(effects, passed);
-            return;
-        }
-
-        if (effects.Swaps is [var (source, destination, _)])
+        if (effects.Swaps is [({ IsHidden: false } source, { IsHidden: false } destination, _)])
         {
             AddRename(source, destination, IsSent(data.Types.TypeOf(destination), destination.Deadline, passed));
             return;
@@ -77,36 +71,6 @@ internal sealed class ChangeCommands(KeyspaceData data, PartitionSet partitions,
             }
 
             Add(keys.Write(entry, _difference, passed), data.Databases.NumberOf(space));
-        }
-    }
-
-    /// <summary>The renames of a cluster come first. Each other step counts for the key in which its content has ended up.</summary>
-    private void AddRenamedKeys(CallEffects effects, long passed)
-    {
-        Dictionary<KeyEntry, (bool Existed, List<int> Steps)> contents =
-            effects.Touched.ToDictionary(static entry => entry, static entry => (entry.IsCounted, new List<int>()));
-        for (int step = 0, next = 0; step < effects.Steps.Count; step++)
-        {
-            if (next == effects.Renames.Count || effects.Renames[next].FirstStep != step)
-            {
-                contents[effects.Steps[step].Entry].Steps.Add(step);
-                continue;
-            }
-
-            AppliedRename rename = effects.Renames[next++];
-            step = rename.EndStep - 1;
-            if (rename.Source != rename.Destination)
-            {
-                bool isThere = contents[rename.Source].Existed && IsSent(rename.Type, rename.Deadline, passed);
-                AddRename(rename.Source, rename.Destination, isThere);
-                (contents[rename.Destination], contents[rename.Source]) = ((isThere, contents[rename.Source].Steps), (false, []));
-            }
-        }
-
-        foreach (KeyEntry entry in effects.Touched.Where(entry => partitions.Contains(entry.Partition) && contents[entry] is not (true, [])))
-        {
-            _difference.Find(entry, effects, contents[entry].Steps, contents[entry].Existed);
-            Add(keys.Write(entry, _difference, passed), data.Databases.NumberOf(StoredName.SpaceOf(entry.Name)));
         }
     }
 

@@ -57,11 +57,10 @@ internal sealed class KeyDifference(KeyTypeCatalog types)
     /// <param name="entry">The key; it is still counted as it was.</param>
     /// <param name="effects">The change.</param>
     /// <param name="steps">Those of its steps that are of the key, oldest first.</param>
-    /// <param name="existed">Whether it had content before those steps, if a rename has changed that.</param>
-    public void Find(KeyEntry entry, CallEffects effects, IEnumerable<int> steps, bool? existed = null)
+    public void Find(KeyEntry entry, CallEffects effects, IEnumerable<int> steps)
     {
         Clear();
-        Existed = existed ?? entry.IsCounted;
+        Existed = entry.IsCounted;
         if (!Existed || !entry.HasContent)
         {
             return;
@@ -71,6 +70,11 @@ internal sealed class KeyDifference(KeyTypeCatalog types)
         foreach (int index in steps)
         {
             ref readonly UndoStep step = ref effects.Steps[index];
+            if (step.Entry != entry)
+            {
+                continue;
+            }
+
             switch (step.Kind)
             {
                 case UndoKind.Value:

@@ -18,12 +18,11 @@ public sealed class KeyspaceExport
     private readonly CheckpointRounds _rounds;
     private readonly ShardLocks _locks;
     private readonly TimeProvider _time;
-    private readonly CommitGate _commits;
 
     internal KeyspaceExport(
         KeyspaceData data, CausalContext context, IStore store, CheckpointRounds rounds, ShardLocks locks, ChangeFeed feed,
-        TimeProvider time, CommitGate commits) =>
-        (_data, _context, _store, _rounds, _locks, Feed, _time, _commits) = (data, context, store, rounds, locks, feed, time, commits);
+        TimeProvider time) =>
+        (_data, _context, _store, _rounds, _locks, Feed, _time) = (data, context, store, rounds, locks, feed, time);
 
     internal ChangeFeed Feed { get; }
 
@@ -46,13 +45,6 @@ public sealed class KeyspaceExport
     /// <exception cref="StorageException">The store failed.</exception>
     /// <exception cref="IOException">The journal did.</exception>
     public KeyspaceSnapshot? TakeSnapshot(PartitionSet partitions, Func<ReplicationBacklog>? atMoment, CancellationToken cancellation)
-    {
-        KeyspaceSnapshot? snapshot = null;
-        _commits.Between(() => snapshot = Take(partitions, atMoment, cancellation), cancellation);
-        return snapshot;
-    }
-
-    private KeyspaceSnapshot? Take(PartitionSet partitions, Func<ReplicationBacklog>? atMoment, CancellationToken cancellation)
     {
         KeyspaceSnapshot? snapshot = null;
         while (snapshot is null && Holds(partitions))

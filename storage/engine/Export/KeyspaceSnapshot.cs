@@ -94,7 +94,8 @@ public sealed class KeyspaceSnapshot : IDataSnapshot
         while (_heads!.MoveNext([]))
         {
             CountRow(keepAlive, cancellation);
-            if (_partitions.Contains(KeyHash.PartitionOf(StorageKeys.HashIn(_heads.Key))))
+            if (_partitions.Contains(KeyHash.PartitionOf(StorageKeys.HashIn(_heads.Key))) &&
+                !StoredName.IsHidden(StorageKeys.NameIn(_heads.Key)))
             {
                 Take(StorageKeys.NameIn(_heads.Key).ToArray(), ReadHead(), StorageKeys.HashIn(_heads.Key), _pagedValues!);
             }

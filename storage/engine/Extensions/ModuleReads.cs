@@ -37,9 +37,11 @@ internal sealed class ModuleReads(KeyspaceData data, IStore store, KeyReader key
         using IEnumerator<PassedKey> pass = keys.Pass(space, partition).GetEnumerator();
         for (Func<bool> next = pass.MoveNext; Guarded(next);)
         {
-            if (kind is null || pass.Current.Head.IsEmpty || HeadRow.Read(pass.Current.Head.Span).TypeOrder == data.Types.TypeOf(kind.Tag)?.Order)
+            PassedKey key = pass.Current;
+            if (!StoredName.IsHidden(key.Name) &&
+                (kind is null || key.Head.IsEmpty || HeadRow.Read(key.Head.Span).TypeOrder == data.Types.TypeOf(kind.Tag)?.Order))
             {
-                yield return pass.Current.Name;
+                yield return key.Name;
             }
         }
     }

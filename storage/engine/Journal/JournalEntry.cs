@@ -37,8 +37,9 @@ internal static class JournalEntry
     public const ushort EveryPartition = ushort.MaxValue;
     public const byte ClearTag = 1;
 
-    /// <summary>The element of a <see cref="ClearTag"/> record that also removes the counters which began within its vector.</summary>
-    public static ReadOnlySpan<byte> WithCounters => [1];
+    /// <summary>The element of a <see cref="ClearTag"/> record whose writer has retired the collection, to reset its counters
+    /// later. Peers treat the record like any other.</summary>
+    public static ReadOnlySpan<byte> Retires => [2];
     public const byte AdoptedTag = 3;
     public const byte GapTag = 4;
     public const byte HoldingTag = 5;
@@ -48,6 +49,9 @@ internal static class JournalEntry
 
     /// <summary>The same for the key's value. The delta is a cell with the value's new dot and no payload.</summary>
     public const byte ValueMoveTag = 16;
+
+    /// <summary>A rename in a cluster, which only journals of format 3 have.</summary>
+    public const byte LegacyRenameTag = 27;
 
     private const ushort RepeatedKeyFlag = 0x4000;
 

@@ -172,7 +172,7 @@ internal sealed class ChunkJoins(
 
         for (_taken = 0; _rest is null && chunks.TryTake(out KeyChunk chunk); _taken++)
         {
-            if (LacksParts(partition, chunk) || data.RangeSweeps.FindWithCounters(chunk.Name) is not null)
+            if (LacksParts(partition, chunk) )
             {
                 return ApplyOutcome.OutOfPlace;
             }

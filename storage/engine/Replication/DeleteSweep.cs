@@ -85,7 +85,7 @@ internal sealed class DeleteSweep(
 
         section.BeginScan();
         List<StoredElement> records = _ranges.ReadToRemove(entry, from, _ranges.PreloadedEnd(entry, from), StepBytes, out byte[]? next);
-        ILookup<bool, StoredElement> isCovered = records.Where(record => !_ranges.IsOther(record.Suffix)).ToLookup(record => record.State.Cleared(scan.Delete).IsEmpty);
+        ILookup<bool, StoredElement> isCovered = records.Where(record => !_ranges.IsOther(record.Suffix)).ToLookup(record => !(scan.Overwrite is not null && record.State.HasCounter) && record.State.Cleared(scan.Delete).IsEmpty);
         try
         {
             foreach ((byte[] suffix, RecordState state) in isCovered[true])

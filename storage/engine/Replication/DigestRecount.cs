@@ -3,7 +3,7 @@ using Marekvs.Storage.Engine.Resident;
 
 namespace Marekvs.Storage.Engine.Replication;
 
-/// <summary>Replaces the provisional digest of a renamed collection while a peer reads it. A peer that builds the collection from its
+/// <summary>Replaces the provisional digest of a published collection while a peer reads it. A peer that builds the collection from its
 /// elements has the exact digest, and repair would otherwise never end.</summary>
 internal static class DigestRecount
 {

@@ -18,10 +18,10 @@ internal sealed class DueElements(KeyspaceData data, ColdReader reader)
         elements.IsPaged && elements.NextDeadline <= then && 2 * elements.CountOf(DeadlineTag) == elements.Counts.Total &&
         elements.Tree.Rank(StorageKeys.ElementDeadline(then + 1, [])) == elements.Tree.Rank([DeadlineTag + 1]);
 
-    /// <summary>What a delete leaves of an element. A counter without a reset survives it, unless its deadline had passed and goes with it.</summary>
-    public static RecordState Cleared(in RecordState state, VersionVector delete, bool withCounters, long then)
+    /// <summary>What a delete leaves of an element. A counter with a later increment survives it, unless its deadline had passed and goes with it.</summary>
+    public static RecordState Cleared(in RecordState state, VersionVector delete, long then)
     {
-        RecordState left = state.Cleared(delete, withCounters);
+        RecordState left = state.Cleared(delete);
         return state.Deadline <= then && left is { IsVisible: true, Deadline: Cell.NoDeadline } ? left.Tombstones : left;
     }
 

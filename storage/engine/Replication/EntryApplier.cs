@@ -17,17 +17,19 @@ namespace Marekvs.Storage.Engine.Replication;
 /// </summary>
 internal sealed class EntryApplier(
     KeyspaceData data, CausalContext context, ShardLocks locks, JournalLog journal, ColdReader reader, Tombstones tombstones,
-    ChangeCommit changes, PartitionWatches watches, MemoryWaits waits, ApplyLock applyLock, DigestGate gate, ILogger logger)
+    ChangeCommit changes, PartitionWatches watches, MemoryWaits waits, ApplyLock applyLock, PublishGate gate, ILogger logger)
 {
     /// <summary>A low estimate of the memory that joining a record takes beyond its bytes.</summary>
     private const int JoinedRecordBytes = 16;
 
     private readonly RecordJoins _joins = new(data, context, reader, tombstones, changes);
     private readonly RecordWriter _scratch = new();
-    private readonly RangeJoins _trims = new(data, context);
-    private readonly GatedRecords _gated = new();
     private readonly LagRecord _lag = new(context);
     private Stamp _deferred;
+
+    // The publication of the entry, and whether it has a record that only its writer can apply.
+    private PublishRecord? _publication;
+    private bool _isLocal;
 
     /// <summary>The data that the last entry lacked.</summary>
     public Preload Preload => _joins.Preload;
@@ -108,18 +110,18 @@ internal sealed class EntryApplier(
             return ApplyOutcome.Applied;
         }
 
-        if (Preload.IsOverBudget || (!AppliesParts && EntryBudget.IsExceededBy(data, entry)))
+        if (_isLocal || Preload.IsOverBudget || (!AppliesParts && EntryBudget.IsExceededBy(data, entry)))
         {
-            // The gate checks the keys as they are before the entry, which therefore cannot be split.
+            // A publication cannot be split from the deletes before it.
             Preload.Release();
-            IsOverBudget = _gated.IsEmpty;
-            return IsOverBudget ? null : OutcomeOf(gate.Refuse(entry, BatchStart));
+            IsOverBudget = _publication is null && !_isLocal;
+            return IsOverBudget ? null : OutcomeOf(gate.LeaveToRepair(entry, BatchStart));
         }
 
         ApplyOutcome? outcome = HasMemoryFor(entry) ? TryApply(entry, mask, mayWait) : ApplyOutcome.NoRoom;
         if (entry.Count >= LargeKeyLimits.SliceRecordsMax / 2)
         {
-            // The slices of a command follow each other.
+            // The batches of a large result follow each other.
             locks.First(mask).Queue.GiveWay();
         }
 
@@ -150,13 +152,7 @@ internal sealed class EntryApplier(
             return ApplyOutcome.NoRoom;
         }
 
-        if (_trims.AwaitsSweep(entry))
-        {
-            Preload.Release();
-            return ApplyOutcome.NoRoom;
-        }
-
-        if (!_gated.IsEmpty && gate.Decide(_gated, entry, BatchStart) is not GateVerdict.Apply and var verdict)
+        if (_publication is { } record && gate.Decide(record, entry, BatchStart, Preload) is not GateVerdict.Apply and var verdict)
         {
             Preload.Release();
             return OutcomeOf(verdict);
@@ -227,7 +223,7 @@ internal sealed class EntryApplier(
         ulong mask = 0;
         newest = Stamp.Zero;
         bool isNew = false;
-        _gated.Clear();
+        (_publication, _isLocal) = (null, false);
         JournalEntry.RecordEnumerator records = entry.Records;
         while (records.MoveNext())
         {
@@ -249,13 +245,14 @@ internal sealed class EntryApplier(
                 throw new RecordFormatException("a record is in the wrong partition");
             }
 
-            newest = Stamp.Max(newest, records.Tag == RenameRecord.Tag
-                ? CheckRename(entry, records)
-                : RecordCheck.Delta(data.Types, context.Origins, records.Tag, records.Element, records.Delta));
-            if (records.Tag == RangeTombstone.Tag && RangeTombstone.Read(records) is { WithCounters: true } range)
+            _isLocal |= records.Tag == JournalEntry.LegacyRenameTag ||
+                (records.Tag == RangeTombstone.Tag && RangeTombstone.Read(records).WithCounters);
+            newest = Stamp.Max(newest, records.Tag switch
             {
-                _gated.Trims.Add(PendingClear.OfRange(records.Partition, records.Name.ToArray(), range, entry.Stamp));
-            }
+                JournalEntry.LegacyRenameTag => entry.Stamp,
+                PublishRecord.Tag => CheckPublication(entry, records),
+                _ => RecordCheck.Delta(data.Types, context.Origins, records.Tag, records.Element, records.Delta),
+            });
 
             mask |= locks.Of(records.Name);
             isNew |= !context.IsApplied(records.Partition, new Dot(entry.Stamp, entry.Origin));
@@ -265,28 +262,23 @@ internal sealed class EntryApplier(
     }
 
     /// <returns>The newest stamp in it.</returns>
-    private Stamp CheckRename(in ReplicatedEntry entry, in JournalEntry.RecordEnumerator record)
+    private Stamp CheckPublication(in ReplicatedEntry entry, in JournalEntry.RecordEnumerator record)
     {
-        var rename = RenameRecord.Read(record, entry.Origin);
-        RecordFormat.Require(!record.Name.SequenceEqual(record.Element) || entry.Count > 1, "a rename changes nothing");
-        context.Origins.Admit(rename.Deleted);
-        _gated.Renames.Add(rename);
-        return Stamp.Max(rename.Dot.Stamp, rename.Deleted.Newest);
+        RecordFormat.Require(_publication is null, "an entry has two publications");
+        _publication = PublishRecord.Read(record, entry.Origin);
+        context.Origins.Admit(_publication.Deleted);
+        return Stamp.Max(_publication.Dot.Stamp, _publication.Deleted.Newest);
     }
 
     /// <returns>Whether joining may read more of the store than can be preloaded.</returns>
     private bool DeclareNeeds(in ReplicatedEntry entry)
     {
-        bool mayScan = Preload.Replaced is not null;
-        bool hasMoved = false;
+        bool mayScan = Preload.Replaced is not null || _publication is not null;
         long resetBytes = 0;
         _lag.BeginEntry();
         JournalEntry.RecordEnumerator records = entry.Records;
         while (records.MoveNext())
         {
-            // What a record needs of a key that has only just moved cannot be declared.
-            mayScan |= hasMoved;
-            hasMoved |= records.Tag == RenameRecord.Tag;
             if (records.Partition == JournalEntry.EveryPartition)
             {
                 mayScan = true;
@@ -294,10 +286,9 @@ internal sealed class EntryApplier(
             }
 
             KeyEntry? key = Preload.NeedKey(records.Partition, records.Name);
-            if (records.Tag == RenameRecord.Tag)
+            if (records.Tag == PublishRecord.Tag)
             {
-                DeclareTombstones(key);
-                DeclareTombstones(Preload.NeedKey(records.Partition, records.Element));
+                Preload.NeedKey(records.Partition, records.Element);
                 continue;
             }
 
@@ -306,8 +297,8 @@ internal sealed class EntryApplier(
                 _lag.Check(entry, key);
             }
 
-            // The gate compares the keys before the join.
-            if (entry.Count > 1 && _gated.IsEmpty && Preload.IsLastMissing(records.Name))
+            // The gate looks at the keys before the join.
+            if (entry.Count > 1 && _publication is null && Preload.IsLastMissing(records.Name))
             {
                 Preload.NoteRemovals(RemovedBy(records));
             }
@@ -337,18 +328,6 @@ internal sealed class EntryApplier(
         }
 
         return mayScan;
-    }
-
-    /// <summary>A rename reads those of both keys.</summary>
-    private void DeclareTombstones(KeyEntry? key)
-    {
-        foreach ((KeyEntry entry, byte[] suffix) in key is { Elements.IsPaged: true } ? data.Tombstones.Of(key) : [])
-        {
-            if (!Tombstones.IsMark(suffix))
-            {
-                Preload.NeedRecord(entry, suffix);
-            }
-        }
     }
 
     /// <summary>The records of these elements may have been in earlier parts.</summary>
@@ -418,9 +397,9 @@ internal sealed class EntryApplier(
 
                 _joins.Mention(records, dot, isOpen: entry.Stamp > entry.Closed);
                 KeyEntry key = data.Resident.GetOrAdd(records.Partition, records.Name);
-                if (records.Tag == RenameRecord.Tag)
+                if (records.Tag == PublishRecord.Tag)
                 {
-                    _joins.Rename(RenameRecord.Read(records, entry.Origin), key, data.Resident.GetOrAdd(records.Partition, records.Element));
+                    _joins.Publish(_publication!, data.Resident.GetOrAdd(records.Partition, records.Element), key);
                     watches.NoteAll(records.Partition, dot);
                     continue;
                 }

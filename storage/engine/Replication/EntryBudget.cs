@@ -28,7 +28,7 @@ internal sealed class EntryBudget
             blindWrites += OverwriteRecord.IsOfElements(record) ? 1 : 0;
         }
 
-        // On an owner, such a command would have run in slices.
+        // Its writer could not know how large the old values are.
         bool isOneBlindCommand = keys == 1 && blindWrites == 1 && !entry.IsPartial;
         (_data, _joinBytes, _isAtomic) = (data, JoinBytes(entry, keys), !isPart && !isOneBlindCommand);
     }

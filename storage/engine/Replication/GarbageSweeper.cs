@@ -52,7 +52,7 @@ internal sealed class GarbageSweeper(KeyspaceData data, CausalContext context, C
     public IEnumerable<int> Sweep(ColdKey key)
     {
         KeyEntry? copy = reader.CopyWithoutLoading(key.Partition, key.Name);
-        for (byte[]? from = []; from is not null;)
+        for (byte[]? from = StoredName.IsHidden(key.Name) ? null : []; from is not null;)
         {
             yield return 1 + Step(key, ref copy, ref from);
         }

@@ -422,7 +422,7 @@ internal sealed class KeyCopies(
             case LargeValueRecord.Tag:
                 take(origin, key, [data.Types.Single!.Kind.Tag]);
                 break;
-            case RenameRecord.Tag:
+            case PublishRecord.Tag or JournalEntry.LegacyRenameTag:
                 take(origin, new ChangedKey(record.Partition, record.Element), default);
                 take(origin, key, default);
                 break;

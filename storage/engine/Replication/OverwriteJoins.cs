@@ -96,6 +96,12 @@ internal sealed class OverwriteJoins(KeyspaceData data, CausalContext context, C
             return;
         }
 
+        if (entry.Elements.HasCounters)
+        {
+            // First, because the vector would drop them without the resets that concurrent increments need.
+            ReplaceElements(entry, _ranges.ElementsOf(entry).Where(static record => record.State.HasCounter), overwrite);
+        }
+
         joins.ClearKey(entry, Settled(context, entry.Partition, overwrite));
         ReplaceElements(entry, _ranges.ElementsOf(entry), overwrite);
         Replace(entry, [StorageKeys.RegisterTag], entry.Elements.Register, overwrite);

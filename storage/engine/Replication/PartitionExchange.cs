@@ -96,9 +96,6 @@ internal sealed class PartitionExchange(
 
     public bool IsSweeping(ushort partition) => data.RangeSweeps.HasIn(partition);
 
-    public bool IsComparable(ushort partition) =>
-        data.RangeSweeps.IsEmpty || !data.RangeSweeps.All.Any(sweep => sweep.Partition == partition && sweep.Tombstone.WithCounters);
-
     public bool IsUneven => context.Applied.IsUneven;
 
     public bool HasOwnVector(ushort partition) => context.Applied.HasOwnVector(partition);

@@ -56,42 +56,6 @@ internal sealed class RangeJoins(KeyspaceData data, CausalContext context)
         return state;
     }
 
-    /// <summary>Removes a record whose counter is about to be swept, before another is joined with it. Afterwards its old value is unknown.</summary>
-    public RecordState SweepAhead(KeyEntry entry, RecordKind kind, ReadOnlySpan<byte> suffix, in RecordState state) =>
-        data.RangeSweeps.FindWithCounters(entry.Name) is { } sweep && sweep.Tombstone.TryRemove(kind, suffix, state, out RecordState left) ? left : state;
-
-    /// <summary>Whether a peer's entry has to wait for a sweep. Its keys are locked, and what it writes is in memory.</summary>
-    public bool AwaitsSweep(in ReplicatedEntry entry)
-    {
-        for (JournalEntry.RecordEnumerator record = entry.Records; !data.RangeSweeps.IsEmpty && record.MoveNext();)
-        {
-            RangeSweep? counters = data.RangeSweeps.FindWithCounters(record.Name);
-            bool waits = record.Tag switch
-            {
-                // The digest is only comparable afterwards.
-                RangeTombstone.Tag => data.RangeSweeps.Find(record.Name) is not null && RangeTombstone.Read(record).WithCounters,
-
-                // A vector would take the base values of the trimmed counters, and so move them out of the range.
-                JournalEntry.ClearTag => counters is not null && !JournalEntry.IsMoment(record, out _),
-                _ => counters is { NeedsCheckpoint: true } && data.Types.KindOf(record.Tag) == counters.Kind && Removes(counters, record.Element),
-            };
-            if (waits)
-            {
-                return true;
-            }
-        }
-
-        return false;
-    }
-
-    private bool Removes(RangeSweep sweep, ReadOnlySpan<byte> element)
-    {
-        var suffix = new RecordWriter(64);
-        ElementSuffix.Write(suffix, sweep.Kind, element);
-        return data.ShardOf(sweep.Partition).Find(data.HashOf(sweep.Name), sweep.Name)?.Elements is { } elements &&
-            sweep.Tombstone.TryRemove(sweep.Kind, suffix.Written, elements.Get(suffix.Written), out _);
-    }
-
     /// <summary>Starts a sweep. Its range is hidden if the collection has the digest for which its remaining elements are known.</summary>
     private void Start(RangeSweep sweep, KeyEntry entry, ulong digest)
     {

@@ -135,7 +135,7 @@ internal sealed class RecordJoins(
             context.Applied.Mention(partition, dot);
         }
 
-        if (record.Tag is JournalEntry.ClearTag or RangeTombstone.Tag or RenameRecord.Tag)
+        if (record.Tag is JournalEntry.ClearTag or RangeTombstone.Tag or PublishRecord.Tag or JournalEntry.LegacyRenameTag)
         {
             foreach ((Origin origin, Stamp stamp) in VersionVector.Read(record.Delta, out _).Entries)
             {
@@ -169,12 +169,16 @@ internal sealed class RecordJoins(
         entry.Incoming = entry.Incoming?.Without(entry.Value);
     }
 
-    /// <summary>Applies a rename whose keys are as its writer had them, and remembers its deletes.</summary>
-    public void Rename(RenameRecord rename, KeyEntry source, KeyEntry destination)
+    /// <summary>Publishes a result. The delete of the key's old content has been joined.</summary>
+    /// <exception cref="Abstractions.Storage.StorageException">The store failed, and nothing has changed.</exception>
+    public void Publish(PublishRecord record, KeyEntry result, KeyEntry key)
     {
-        Clears.Add(new PendingClear(rename.Partition, source.Name, new ClearVector(rename.Deleted), rename.Dot.Stamp));
-        Clears.Add(new PendingClear(rename.Partition, destination.Name, new ClearVector(rename.Deleted), rename.Dot.Stamp));
-        ClusterRename.Apply(data, new RenamedTombstones(data, tombstones), Effects, rename, source, destination);
+        long deadline = key.Deadline;
+        new Publication(data, context, reader, record, result, key).Apply(Effects);
+        if (!context.IsReplaying)
+        {
+            ConcludeLate(key, deadline, record.Dot.Stamp);
+        }
     }
 
     /// <summary>Joins a delete of a key or of everything; a key that there is is resident.</summary>
@@ -259,7 +263,7 @@ internal sealed class RecordJoins(
                 Adopt(clear.Entries);
             }
 
-            ClearKey(entry, clear, withCounters: element.SequenceEqual(JournalEntry.WithCounters), then);
+            ClearKey(entry, clear, then);
             return;
         }
 
@@ -294,19 +298,13 @@ internal sealed class RecordJoins(
         }
 
         RecordState old = (entry.Elements?.Get(_suffix.Written) ?? default).Hiding(null);
-        RecordState kept = snapshotDigests is null ? _trims.SweepAhead(entry, kind, _suffix.Written, old) : old;
-        RecordState joined = IsNext(kept, delta, kind, entry.Partition, out _, out _, out _)
+        RecordState joined = IsNext(old, delta, kind, entry.Partition, out _, out _, out _)
             ? RecordState.Read(delta)
-            : Joined(WithResets(entry, _suffix.Written, kept, delta), delta, kind, entry);
+            : Joined(WithResets(entry, _suffix.Written, old, delta), delta, kind, entry);
         if (!joined.IsEmpty || !old.IsEmpty)
         {
-            context.Counters.Note(entry, element, kept, joined);
+            context.Counters.Note(entry, element, old, joined);
             Put(entry, _suffix.Written, _isReplay ? joined : DueElements.WithoutEarlierDeadline(joined, _moment));
-        }
-
-        if (!_isReplay && entry.Elements is { } elements)
-        {
-            elements.PeerWrittenAt = Stamp.Max(elements.PeerWrittenAt, stamp);
         }
     }
 
@@ -412,21 +410,21 @@ internal sealed class RecordJoins(
 
     /// <summary>Takes out of a collection what a clear vector covers, element by element where much stays. If the time of the
     /// delete is given, the counters that had expired by then go too.</summary>
-    public void ClearKey(KeyEntry entry, VersionVector clear, bool withCounters = false, long then = long.MinValue)
+    public void ClearKey(KeyEntry entry, VersionVector clear, long then = long.MinValue)
     {
         if (entry.IsDamaged)
         {
             Effects.EmptyElements(entry);
         }
 
-        if (entry.Elements is not { IsBlank: false } elements || TryEmpty(entry, clear, withCounters, then))
+        if (entry.Elements is not { IsBlank: false } elements || TryEmpty(entry, clear, then))
         {
             return;
         }
 
         foreach ((byte[] suffix, RecordState state) in reader.ElementsOf(entry))
         {
-            RecordState left = DueElements.Cleared(state, clear, withCounters, then);
+            RecordState left = DueElements.Cleared(state, clear, then);
             if (IsSame(left, state))
             {
                 continue;
@@ -445,7 +443,7 @@ internal sealed class RecordJoins(
 
     /// <summary>Nearly always a delete leaves nothing, or the little that was written beside it. Then the collection goes in one step,
     /// without bringing a paged one in, and that little is put back.</summary>
-    private bool TryEmpty(KeyEntry entry, VersionVector clear, bool withCounters, long then)
+    private bool TryEmpty(KeyEntry entry, VersionVector clear, long then)
     {
         List<StoredElement> spared = [];
         DeleteScan? scan = Preload.FindSurvivors(entry, clear);
@@ -453,7 +451,7 @@ internal sealed class RecordJoins(
         long covered = (scan?.Covered ?? 0) + (candidates is null ? 0 : scan!.InMemory.Covered);
         foreach ((byte[] suffix, RecordState state) in candidates ?? _ranges.ElementsOf(entry, scan?.Survivors))
         {
-            RecordState left = DueElements.Cleared(state, clear, withCounters, then);
+            RecordState left = DueElements.Cleared(state, clear, then);
             if (left.IsEmpty)
             {
                 covered++;

@@ -38,8 +38,7 @@ internal sealed class StoredWrites(PartitionTable slices)
             case JournalEntry.HoldingTag when HoldingChange.Read(record.Delta).What == HoldingEvent.Dropped:
                 Forget(slices.SlicesOf(record.Partition).Select(static one => one.Slice));
                 return false;
-            case JournalEntry.ClearTag when !record.Element.SequenceEqual(JournalEntry.WithCounters):
-            case JournalEntry.HoldingTag or JournalEntry.GapTag or JournalEntry.AdoptedTag or RangeTombstone.Tag:
+            case JournalEntry.ClearTag or JournalEntry.HoldingTag or JournalEntry.GapTag or JournalEntry.AdoptedTag or RangeTombstone.Tag:
                 return false;
             default:
                 return sequence <= slices.Find(StoredName.SpaceOf(record.Name), record.Partition)?.Sequence;

@@ -7,7 +7,7 @@ using Marekvs.Storage.Engine.Journal;
 namespace Marekvs.Storage.Engine.Replication;
 
 /// <summary>The incoming streams: where each begins, and how far it is applied.</summary>
-internal sealed class StreamTarget(CausalContext context, JournalLog journal, DigestGate gate, BatchServices services) : IStreamTarget
+internal sealed class StreamTarget(CausalContext context, JournalLog journal, PublishGate gate, BatchServices services) : IStreamTarget
 {
     private readonly RecordWriter _scratch = new();
     private readonly Dictionary<ushort, PartitionSet> _brought = [];

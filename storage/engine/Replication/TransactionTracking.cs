@@ -26,11 +26,6 @@ internal static class TransactionTracking
             {
                 context.Transactions.Add(record.Partition, data.HashOf(record.Partition, record.Name), write);
             }
-
-            if (record.Tag == RenameRecord.Tag)
-            {
-                context.Transactions.Add(record.Partition, data.HashOf(record.Partition, record.Element), write);
-            }
         }
     }
 
@@ -59,7 +54,7 @@ internal static class TransactionTracking
         for (int i = 0; record.MoveNext(); i++)
         {
             first = i == 0 ? record.Name : first;
-            if (record.Partition == JournalEntry.EveryPartition || record.Tag == RenameRecord.Tag || !record.Name.SequenceEqual(first))
+            if (record.Partition == JournalEntry.EveryPartition || !record.Name.SequenceEqual(first))
             {
                 return true;
             }

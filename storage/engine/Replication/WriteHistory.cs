@@ -87,8 +87,8 @@ internal sealed class WriteHistory(
         for (JournalEntry.RecordEnumerator record = JournalEntry.Records(entry); record.MoveNext();)
         {
             bool isWanted = record.Partition != JournalEntry.EveryPartition && wanted.Contains(data.HashOf(record.Name));
-            bool isRenamed = record.Tag == RenameRecord.Tag && (isWanted || wanted.Contains(data.HashOf(record.Element)));
-            if (isRenamed || (isWanted && origin == default) || record is { Partition: JournalEntry.EveryPartition, Tag: JournalEntry.ClearTag })
+            bool movesHead = isWanted && record.Tag == PublishRecord.Tag;
+            if (movesHead || (isWanted && origin == default) || record is { Partition: JournalEntry.EveryPartition, Tag: JournalEntry.ClearTag })
             {
                 return false;
             }

@@ -56,9 +56,6 @@ internal sealed class Collection(KeyTypeCatalog types, ElementTree? tree = null)
     private UnsummedBundle? _unsummed;
     private ulong _digestSum;
 
-    // Null while they have not been looked up in the elements that came from a bundle.
-    private CounterOrigins? _counterOrigins = default(CounterOrigins);
-
     /// <summary>Gets the suffix of each element that is about to be given a record.</summary>
     public event Action<ReadOnlySpan<byte>>? Writing;
 
@@ -82,9 +79,6 @@ internal sealed class Collection(KeyTypeCatalog types, ElementTree? tree = null)
 
     /// <summary>Trimmed ranges that clients do not see. Dropping them is safe: calls then wait for the sweep.</summary>
     public HiddenRanges? Hidden { get; set; }
-
-    /// <summary>The newest element write that a peer has streamed since the collection was loaded.</summary>
-    public Stamp PeerWrittenAt { get; set; }
 
     /// <summary>Elements that stay in memory for calls that asked for them.</summary>
     public ElementPins Pins => _pins ??= new ElementPins();
@@ -135,9 +129,6 @@ internal sealed class Collection(KeyTypeCatalog types, ElementTree? tree = null)
     /// </summary>
     public bool HasCounters { get; private set; }
 
-    /// <summary>Whose counters it may have.</summary>
-    public CounterOrigins CounterOrigins => _counterOrigins ??= FindCounterOrigins();
-
     /// <summary>XOR of the digest contributions of all records, so that emptying takes one step however large.
     /// </summary>
     public ulong DigestSum
@@ -154,7 +145,7 @@ internal sealed class Collection(KeyTypeCatalog types, ElementTree? tree = null)
     /// <summary>The <see cref="KeyEntry.DigestSeed"/> of its first name, if its head has moved; otherwise 0.</summary>
     public long DigestSeed { get; set; }
 
-    /// <summary>The dots of its elements, if its head has moved in a cluster. Everything that reads them applies it.</summary>
+    /// <summary>The dots of its elements, if it was published. Everything that reads them applies it.</summary>
     public Restamp? Restamp { get; set; }
 
     /// <summary>Whether its head has moved, so that its elements cannot be bundled.</summary>
@@ -239,7 +230,6 @@ internal sealed class Collection(KeyTypeCatalog types, ElementTree? tree = null)
             _pagedBytes = row.PayloadBytes,
             DigestSum = row.DigestSum,
             HasCounters = row.HasCounters,
-            _counterOrigins = !row.HasCounters ? default : row.CounterOrigin is { } sole ? default(CounterOrigins).With(sole) : CounterOrigins.Any,
             NextDeadline = row.NextDeadline,
         };
         foreach ((byte tag, long count) in row.Counts)
@@ -259,7 +249,6 @@ internal sealed class Collection(KeyTypeCatalog types, ElementTree? tree = null)
     public static Collection Bundled(KeyTypeCatalog types, ElementTree elements, in RecordState register, bool hasCounters) => new(types, elements)
     {
         _visible = elements.CountKinds(),
-        _counterOrigins = hasCounters ? null : default(CounterOrigins),
         Register = register,
         HasCounters = hasCounters,
         IsBundled = true,
@@ -495,9 +484,7 @@ internal sealed class Collection(KeyTypeCatalog types, ElementTree? tree = null)
             DigestSum,
             DigestSeed,
             Restamp,
-            HasCounters,
-            _counterOrigins,
-            Register,
+            HasCounters, Register,
             IsPurgePending,
             NextDeadline,
             _runs,
@@ -518,7 +505,7 @@ internal sealed class Collection(KeyTypeCatalog types, ElementTree? tree = null)
         Generation++;
         _visible = default;
         (DigestSum, DigestSeed, Restamp) = (0, 0, null);
-        (HasCounters, _counterOrigins) = (false, default(CounterOrigins));
+        HasCounters = false;
         NextDeadline = Cell.NoDeadline;
         Register = default;
         IsPurgePending = !areFew;
@@ -550,7 +537,7 @@ internal sealed class Collection(KeyTypeCatalog types, ElementTree? tree = null)
         (_removed, DamagedBundle) = (before.Removed, before.DamagedBundle);
         _runs = before.Runs;
         (DigestSum, DigestSeed, Restamp) = (before.DigestSum, before.DigestSeed, before.Restamp);
-        (HasCounters, _counterOrigins) = (before.HasCounters, before.CounterOrigins);
+        HasCounters = before.HasCounters;
         Register = before.Register;
         IsPurgePending = before.IsPurgePending;
         NextDeadline = before.NextDeadline;
@@ -779,30 +766,7 @@ internal sealed class Collection(KeyTypeCatalog types, ElementTree? tree = null)
         }
     }
 
-    private void NoteCounters(in RecordState state)
-    {
-        if (state.IsCounter || state.Cell is { Slots.Count: > 0 })
-        {
-            (HasCounters, _counterOrigins) = (true, _counterOrigins?.With(state));
-        }
-
-        if (_counterOrigins is null && Tree.Count > 2 * Abstractions.Limits.BundledRecordsMax)
-        {
-            // While that is still cheap.
-            _counterOrigins = FindCounterOrigins().With(state);
-        }
-    }
-
-    private CounterOrigins FindCounterOrigins()
-    {
-        CounterOrigins found = default;
-        for (ElementTree.Position at = Tree.First(); at.IsValid; at = at.Next())
-        {
-            found = found.With(at.IsPacked ? at.ReadHead(out _) : at.Unpacked);
-        }
-
-        return found;
-    }
+    private void NoteCounters(in RecordState state) => HasCounters |= state.IsCounter || state.Cell is { Slots.Count: > 0 };
 
     private void Count(ReadOnlySpan<byte> suffix, int change)
     {
@@ -852,7 +816,7 @@ internal sealed class Collection(KeyTypeCatalog types, ElementTree? tree = null)
             return;
         }
 
-        (IsPaged, _pagedBytes, _counterOrigins) = (true, 0, CounterOrigins);
+        (IsPaged, _pagedBytes) = (true, 0);
         Tree.Unpack();
         Runs.Divide(Tree, rules);
         foreach (ReadOnlyMemory<byte> suffix in _removed?.All ?? [])
@@ -932,7 +896,6 @@ internal sealed record CollectionContent(
     long DigestSeed,
     Restamp? Restamp,
     bool HasCounters,
-    CounterOrigins? CounterOrigins,
     RecordState Register,
     bool IsPurgePending,
     long NextDeadline,

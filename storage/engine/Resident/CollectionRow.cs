@@ -7,7 +7,7 @@ namespace Marekvs.Storage.Engine.Resident;
 /// <code>
 /// flags varint (1: some element is a counter, or once was) | n u8 | n x { tag u8, count varint } | digest u64 | payload bytes varint
 /// | under flag 2: a time before which no element expires, i64 | under flag 4: digest seed i64 | under flag 8: see Restamp
-/// | under flag 16: the origin of all counters, u32
+/// | under flag 16, in format 3: four unused bytes
 /// Flag 32 says that there are no rows of runs.
 /// </code>
 /// </summary>
@@ -18,7 +18,6 @@ internal sealed record CollectionRow(
     private const int DeadlinesFlag = 2;
     private const int SeedFlag = 4;
     private const int RestampFlag = 8;
-    private const int CounterOriginFlag = 16;
     private const int NoRunsFlag = 32;
 
     /// <inheritdoc cref="Collection.DigestSeed"/>
@@ -26,9 +25,6 @@ internal sealed record CollectionRow(
 
     /// <inheritdoc cref="Collection.Restamp"/>
     public Restamp? Restamp { get; init; }
-
-    /// <inheritdoc cref="CounterOrigins.Sole"/>
-    public Origin? CounterOrigin { get; init; }
 
     /// <summary>An estimate of the bytes in the suffixes and values of the element rows.</summary>
     public long PayloadBytes { get; init; }
@@ -52,7 +48,6 @@ internal sealed record CollectionRow(
             PayloadBytes = elements.PayloadBytes,
             DigestSeed = elements.DigestSeed,
             Restamp = elements.Restamp,
-            CounterOrigin = elements.CounterOrigins.Sole,
             HasNoRuns = !elements.HasRuns,
         };
     }
@@ -74,7 +69,6 @@ internal sealed record CollectionRow(
             NextDeadline = (flags & DeadlinesFlag) != 0 ? reader.ReadInt64() : Cell.NoDeadline,
             DigestSeed = (flags & SeedFlag) != 0 ? reader.ReadInt64() : 0,
             Restamp = (flags & RestampFlag) != 0 ? Restamp.Read(row[reader.Position..]) : null,
-            CounterOrigin = (flags & CounterOriginFlag) != 0 ? new Origin(new RecordReader(row[^sizeof(uint)..]).ReadUInt32()) : null,
             HasNoRuns = (flags & NoRunsFlag) != 0,
         };
     }
@@ -82,7 +76,7 @@ internal sealed record CollectionRow(
     public void Write(RecordWriter row)
     {
         row.WriteLength((HasCounters ? CountersFlag : 0) | (NextDeadline != Cell.NoDeadline ? DeadlinesFlag : 0) |
-            (DigestSeed != 0 ? SeedFlag : 0) | (Restamp is null ? 0 : RestampFlag) | (CounterOrigin is null ? 0 : CounterOriginFlag) |
+            (DigestSeed != 0 ? SeedFlag : 0) | (Restamp is null ? 0 : RestampFlag) |
             (HasNoRuns ? NoRunsFlag : 0));
         row.WriteByte((byte)Counts.Count);
         foreach ((byte tag, long count) in Counts)
@@ -104,9 +98,5 @@ internal sealed record CollectionRow(
         }
 
         Restamp?.Write(row);
-        if (CounterOrigin is { } origin)
-        {
-            row.WriteUInt32(origin.Value);
-        }
     }
 }

@@ -47,7 +47,8 @@ internal sealed class HeadMoves : ICallObstacle
         }
     }
 
-    /// <summary>The same for a rename in a cluster. A peer does not wait but sends it again, so the next checkpoint waits for that.</summary>
+    /// <summary>The same for a move that leaves nothing for a cluster to rewrite. A peer does not wait but sends its entry
+    /// again, so the next checkpoint waits for that.</summary>
     public bool TryAddReplicated(ushort partition, bool isOfPeer)
     {
         lock (_waiters)

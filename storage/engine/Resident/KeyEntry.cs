@@ -16,6 +16,7 @@ internal sealed class KeyEntry : KeyHandle
     {
         DigestSeed = (long)XxHash3.HashToUInt64(name);
         Name = name;
+        Role = HiddenName.RoleOf(name);
         Hash = hash;
         Partition = partition;
         StoredAttention = Cell.NoDeadline;
@@ -23,6 +24,14 @@ internal sealed class KeyEntry : KeyHandle
     }
 
     public byte[] Name { get; }
+
+    public KeyRole Role { get; }
+
+    /// <summary>Whether it is one of the <see cref="HiddenKeys"/>.</summary>
+    public bool IsHidden => Role != KeyRole.Client;
+
+    /// <summary>Whether it belongs in the number of keys, expired or not.</summary>
+    public bool IsClientKey => HasContent && !IsHidden;
 
     /// <summary>See <see cref="KeyHash"/>.</summary>
     public ulong Hash { get; private set; }
@@ -150,7 +159,7 @@ internal sealed class KeyEntry : KeyHandle
     public bool HasDoubtedDeadline => Doubt is not null && Doubt.Deadline == GivenDeadline;
 
     /// <summary>When the key has to be looked at: its own deadline passes or, maybe, one of an element.</summary>
-    public long Attention => Math.Min(Deadline, Elements?.NextDeadline ?? Cell.NoDeadline);
+    public long Attention => IsHidden ? Cell.NoDeadline : Math.Min(Deadline, Elements?.NextDeadline ?? Cell.NoDeadline);
 
     public long Cost => FixedCost + Name.Length + Value.Cost + (Elements?.Cost ?? 0) + (Incoming?.Cost ?? 0);
 
@@ -165,7 +174,7 @@ internal sealed class KeyEntry : KeyHandle
     public bool IsAllDue(Moment now) => Elements is { } elements && !Value.IsVisible && elements.IsAllDue(now);
 
     /// <summary>Whether readers see the key.</summary>
-    public bool IsLive(Moment now) => HasContent && !now.IsPast(Deadline) && !IsAllDue(now);
+    public bool IsLive(Moment now) => IsClientKey && !now.IsPast(Deadline) && !IsAllDue(now);
 
     /// <summary>Whether there is a value, be it one that is hidden until a doubt has ended.</summary>
     private bool HasValue => Value.IsVisible || Value.IsHiding;

@@ -1,30 +1,33 @@
-using System.Collections.Concurrent;
 using Marekvs.Abstractions;
-using Marekvs.Abstractions.Cluster;
-using Marekvs.Abstractions.Records;
 
 namespace Marekvs.Storage.Engine.Resident;
 
-/// <summary>The keys of the commands that run in slices. A name is reserved in all databases.</summary>
+/// <summary>The keys of the commands that build a large result. A name is reserved in all databases.</summary>
 /// <remarks>Reserving takes no shard lock: a call that has missed a new reservation ends before its holder can lock the key.</remarks>
 internal sealed class KeyReservations
 {
     private readonly Lock _lock = new();
     private volatile Reservation[] _all = [];
 
-    public Reservation[] All => _all;
+    public bool IsEmpty => _all.Length == 0;
 
-    public bool Includes(ReadOnlySpan<byte> name)
+    public bool Includes(ReadOnlySpan<byte> name) => Find(name, isWrite: true, own: null) is not null;
+
+    /// <summary>The reservation that a call has to wait for before it uses a key, or null.</summary>
+    /// <param name="name">The key, as clients name it.</param>
+    /// <param name="isWrite">Whether the call may write.</param>
+    /// <param name="own">The call's own.</param>
+    public Reservation? Find(ReadOnlySpan<byte> name, bool isWrite, Reservation? own)
     {
         foreach (Reservation reservation in _all)
         {
-            if (reservation.Includes(name))
+            if (reservation != own && (isWrite || reservation.ExcludesReaders) && reservation.Includes(name))
             {
-                return true;
+                return reservation;
             }
         }
 
-        return false;
+        return null;
     }
 
     /// <returns>The reservation that is in the way, or null on success.</returns>
@@ -34,22 +37,6 @@ internal sealed class KeyReservations
         {
             Reservation? conflict = Array.Find(_all, reservation.Overlaps);
             _all = conflict is null ? [.. _all, reservation] : _all;
-            return conflict;
-        }
-    }
-
-    /// <summary>Adds a key to a transaction's reservation, or all keys if the name is null.</summary>
-    /// <returns>The reservation that is in the way, or null on success.</returns>
-    public Reservation? TryExtend(Reservation reservation, byte[]? name)
-    {
-        lock (_lock)
-        {
-            Reservation? conflict = Array.Find(_all, other => other != reservation && (name is null || other.Includes(name)));
-            if (conflict is null)
-            {
-                reservation.Add(name);
-            }
-
             return conflict;
         }
     }
@@ -65,80 +52,29 @@ internal sealed class KeyReservations
     }
 }
 
-/// <summary>Keeps writers away from a command's keys and, once it has committed, readers from those that it writes.</summary>
+/// <summary>Makes this node's other writers of some keys wait. It does not hold up peers or flushes.</summary>
 /// <param name="names">The keys, as clients name them.</param>
-internal sealed class Reservation(byte[][] names) : ICallObstacle
+internal sealed class Reservation(IEnumerable<byte[]> names) : ICallObstacle
 {
+    private readonly HashSet<byte[]> _names = new(names, BytesComparer.Instance);
     private readonly List<IKeyWaiter> _waiters = [];
-    private readonly ConcurrentDictionary<byte[], bool> _names =
-        new(concurrencyLevel: 1, names.Distinct(BytesComparer.Instance).Select(static name => KeyValuePair.Create(name, true)), BytesComparer.Instance);
-
-    private volatile HashSet<byte[]>? _writtenSet;
-    private volatile byte[]? _refusal;
-    private volatile bool _excludesAllWriters;
     private bool _hasEnded;
 
-    /// <summary>The stored names of the keys that the command writes; empty until it commits.</summary>
-    public byte[][] Written
-    {
-        get;
-        set => (field, _writtenSet) = (value, new(value, BytesComparer.Instance));
-    } = [];
+    /// <summary>Whether readers wait too.</summary>
+    public bool ExcludesReaders { get; init; }
 
-    /// <summary>Whether it belongs to a transaction or script, and grows with the keys that this opens. Two of those could deadlock.</summary>
-    public bool IsOfTransaction { get; init; }
+    public byte[]? Refusal => null;
 
-    /// <summary>The distributed lock that a transaction holds on the partitions of its keys, if any.</summary>
-    public Fence? Lock { get; set; }
+    public bool Overlaps(Reservation other) => _names.Overlaps(other._names);
 
-    public int KeyCount => _names.Count;
-
-    /// <summary>Called with an index into <see cref="Written"/> when a client deletes that key of a stalled command;
-    /// null if none may.</summary>
-    public Action<int>? Deleted { get; set; }
-
-    /// <summary>The error that stalls the command, such as a full disk; null while it makes progress.</summary>
-    public byte[]? Refusal
-    {
-        get => _refusal;
-        set
-        {
-            _refusal = value;
-            if (value is not null)
-            {
-                ResumeWaiters();
-            }
-        }
-    }
-
-    public bool Overlaps(Reservation other) =>
-        other._excludesAllWriters || (IsOfTransaction && other.IsOfTransaction) || other._names.Any(pair => _names.ContainsKey(pair.Key));
-
-    /// <param name="name">Null keeps the writers of all keys away until the commit.</param>
-    public void Add(byte[]? name)
-    {
-        if (name is null)
-        {
-            _excludesAllWriters = true;
-        }
-        else
-        {
-            _names[name] = true;
-        }
-    }
-
-    public bool Includes(ReadOnlySpan<byte> name) => _names.GetAlternateLookup<ReadOnlySpan<byte>>().ContainsKey(name);
-
-    public bool Excludes(ReadOnlySpan<byte> stored, bool writes) =>
-        _writtenSet is { Count: > 0 } written ? written.GetAlternateLookup<ReadOnlySpan<byte>>().Contains(stored)
-            : writes && (_excludesAllWriters || Includes(StoredName.ForClients(stored)));
+    public bool Includes(ReadOnlySpan<byte> name) => _names.GetAlternateLookup<ReadOnlySpan<byte>>().Contains(name);
 
     public void Park(IKeyWaiter call)
     {
         lock (_waiters)
         {
             call.Park();
-            if (_hasEnded || _refusal is not null)
+            if (_hasEnded)
             {
                 call.Resume();
             }
@@ -154,15 +90,6 @@ internal sealed class Reservation(byte[][] names) : ICallObstacle
         lock (_waiters)
         {
             _hasEnded = true;
-        }
-
-        ResumeWaiters();
-    }
-
-    private void ResumeWaiters()
-    {
-        lock (_waiters)
-        {
             foreach (IKeyWaiter call in _waiters.Distinct())
             {
                 call.Resume();

@@ -30,7 +30,7 @@ internal sealed class KeyRows(KeyTypeCatalog types, int bundledMax, WriteBatch b
         DeadlineRow.Move(batch, _key, entry.Partition, entry.Name, entry.StoredAttention, entry.HasContent ? entry.Attention : Cell.NoDeadline);
 
         // Hidden elements are visible while they are written, but do not make their key count.
-        byte? type = entry is { Doubt: not null, IsCounted: false } ? null : types.TypeOf(entry)?.Order;
+        byte? type = entry is { Doubt: not null, IsCounted: false } or { IsHidden: true } ? null : types.TypeOf(entry)?.Order;
         var head = new HeadRow { TypeOrder = type, Deadline = entry.Deadline, Value = Encode(saved?.Record ?? entry.Value, _value) };
         if (saved is not null)
         {

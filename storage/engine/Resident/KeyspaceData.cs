@@ -119,11 +119,10 @@ internal sealed class KeyspaceData
     /// <summary>Whether the store is given keys that memory has not seen.</summary>
     public StoreLoads Loads { get; } = new();
 
-    /// <summary>The keys of the commands that run in slices.</summary>
+    /// <summary>The keys of the commands that build a large result.</summary>
     public KeyReservations Reservations { get; } = new();
 
-    /// <summary>Whether an archive or a Redis replica gets the journal's entries one by one.</summary>
-    public Func<bool> HasFollowers { get; set; } = static () => false;
+    public HiddenKeys Hidden { get; } = new();
 
     public HeadMoves Moves { get; } = new();
 

@@ -1,8 +1,9 @@
 using Marekvs.Abstractions;
+using Marekvs.Abstractions.Crdt;
 
 namespace Marekvs.Storage.Engine.Resident;
 
-/// <summary>Decides which keys are rewritten in slices, and how large a slice is.</summary>
+/// <summary>Decides which keys and results are large, and how much one step of the work on them does.</summary>
 /// <param name="records">A fixed limit, for tests.</param>
 /// <param name="sentWholeBytes">A fixed limit for <see cref="IsSentInParts"/>, for tests.</param>
 internal readonly struct LargeKeyLimits(int? records, int? sentWholeBytes = null)
@@ -10,7 +11,7 @@ internal readonly struct LargeKeyLimits(int? records, int? sentWholeBytes = null
     /// <summary>The memory that a call needs for each record that it writes, besides the record's bytes.</summary>
     public const int RecordCost = 256;
 
-    /// <summary>The records that a sweep or a sliced command changes while it holds a lock. They take a few milliseconds.</summary>
+    /// <summary>The records that a sweep or a build changes while it holds a lock. They take a few milliseconds.</summary>
     public const int SliceRecordsMax = 256;
 
     /// <summary>The bytes of the elements that a sweep removes while it holds a lock.</summary>
@@ -19,6 +20,9 @@ internal readonly struct LargeKeyLimits(int? records, int? sentWholeBytes = null
     private const int SlicesPerLargeKey = 16;
     private const int SlicesInWorkingMemory = 4;
     private const int WholeValueCopies = 4;
+
+    /// <inheritdoc cref="KeyspaceOptions.WriteLimit"/>
+    public long WriteLimit { get; init; }
 
     /// <summary>Whether all entries of peers are applied in parts, for tests.</summary>
     public bool SplitsEveryEntry { get; init; }
@@ -45,15 +49,13 @@ internal readonly struct LargeKeyLimits(int? records, int? sentWholeBytes = null
     public int SliceBytes(long memoryMax) =>
         (int)Math.Min(((records * RecordCost) ?? Limits.LargeKeyBytes) / SlicesPerLargeKey, Limits.WorkingBytes(memoryMax) / SlicesInWorkingMemory);
 
-    /// <summary>The number of elements from which a trim without a range tombstone runs in slices.</summary>
-    public long TrimElements(KeyEntry key, long memoryMax)
-    {
-        long cost = (2 * key.Elements!.AverageBytes) + RecordCost + (key.Elements.HasCounters ? ResetNameCost(key.Name) : 0);
-        return (records + 1) ?? Math.Min(Limits.SlicedTrimElementsMin, 2 + (Limits.WorkingBytes(memoryMax) / cost));
-    }
+    /// <summary>Whether a result of this size is built in the background.</summary>
+    public bool IsLarge(long count, long bytes, long memoryMax) => records is { } limit
+        ? count > limit || bytes > 2 * Limits.ValuePartBytes
+        : Math.Max((double)count * RecordCost, bytes) > Math.Min(Limits.WorkingBytes(memoryMax), Limits.LargeResultBytes);
 
-    public bool IsLarge(int valueBytes, long memoryMax) =>
-        valueBytes > (records is null ? Math.Min(Limits.WorkingBytes(memoryMax), Limits.LargeValueBytes) : 2 * Limits.ValuePartBytes);
+    /// <summary>The same for a value.</summary>
+    public bool IsLarge(int valueBytes, long memoryMax) => IsLarge(count: 0, valueBytes, memoryMax);
 
     /// <summary>Whether RENAME moves a value. A shorter one is copied, because a move waits for a running checkpoint.</summary>
     public bool IsMoved(int valueBytes, long memoryMax) => valueBytes > Limits.LargeKeyBytes || IsLarge(valueBytes, memoryMax);
@@ -61,14 +63,24 @@ internal readonly struct LargeKeyLimits(int? records, int? sentWholeBytes = null
     /// <summary>Whether repair sends a value in parts.</summary>
     public bool IsSentInParts(int valueBytes, long memoryMax) => sentWholeBytes is { } limit ? valueBytes > limit : IsMoved(valueBytes, memoryMax);
 
-    /// <remarks>Peers see the slices one by one, so a cluster keeps larger commands in one entry if it has the memory.</remarks>
-    public bool IsLarge(Collection elements, bool isAlone, long memoryMax)
+    /// <summary>Whether RENAME moves a collection on a standalone node.</summary>
+    public bool IsMoved(Collection elements, long memoryMax)
     {
-        long hidden = elements.Hidden?.Records ?? 0;
-        long count = elements.Counts.Total - hidden;
-        long bytes = hidden == 0 ? elements.PayloadBytes : elements.PayloadBytes / elements.Counts.Total * count;
-        return records is { } limit
-            ? count > limit
-            : Math.Max(count * RecordCost, bytes) > Math.Min(Limits.WorkingBytes(memoryMax), isAlone ? Limits.LargeKeyBytes : Limits.LargeKeyBytesInCluster);
+        (long count, long bytes) = SizeOf(elements);
+        return IsLarge(count, bytes, memoryMax) || Math.Max(count * RecordCost, bytes) > Limits.LargeKeyBytes;
+    }
+
+    /// <summary>The records and bytes of a copy of a key. A value that cannot be written in parts counts as empty.</summary>
+    public static (long Records, long Bytes) SizeOf(KeyspaceData data, KeyEntry key) => key switch
+    {
+        { Value.IsVisible: false, Elements: { } elements } => SizeOf(elements),
+        _ => (0, key.Value.TryGetLive(key.Value.Dot, out CellDot value) && data.ValuePages.CanPage(value) &&
+            !key.Value.HasCounter && data.Types.Single!.Kind.Copy is null ? value.Length : 0),
+    };
+
+    private static (long Records, long Bytes) SizeOf(Collection elements)
+    {
+        long count = elements.Counts.Total - (elements.Hidden?.Records ?? 0);
+        return (count, elements.Hidden is null ? elements.PayloadBytes : elements.AverageBytes * count);
     }
 }

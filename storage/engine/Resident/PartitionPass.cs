@@ -25,14 +25,14 @@ internal sealed class PartitionPass(KeyspaceData data, IStore store, ushort part
     /// <summary>Whether it includes the keys of which memory only knows that they have no records.</summary>
     public bool WithBlank { get; init; }
 
-    /// <summary>Each key that may have records, once.</summary>
+    /// <summary>Each key that may have records, once. Retired collections are no part of the partition.</summary>
     /// <param name="isWanted">Tells by its name whether a key is meant.</param>
     /// <param name="spaces">The only spaces that have such keys, if known.</param>
     /// <exception cref="StorageException">The store failed; the pass is over, though it has not reached the end.</exception>
     public IEnumerable<PassedKey> Read(Func<byte[], bool> isWanted, int[]? spaces = null)
     {
         HashSet<byte[]> ahead = new(SuffixComparer.Instance);
-        foreach (byte[] name in NamesAhead(name => isWanted(name) && ahead.Add(name)))
+        foreach (byte[] name in NamesAhead(name => IsWanted(name) && ahead.Add(name)))
         {
             yield return new PassedKey(name);
         }
@@ -45,7 +45,7 @@ internal sealed class PartitionPass(KeyspaceData data, IStore store, ushort part
             {
                 // Rows that a flush has yet to filter are withheld.
                 bool isUnswept = data.Unswept.Contains(space, partition);
-                from = ReadPage(from, to, version, name => isWanted(name) && !ahead.Contains(name), rows);
+                from = ReadPage(from, to, version, name => IsWanted(name) && !ahead.Contains(name), rows);
                 foreach (PassedKey key in _page)
                 {
                     yield return isUnswept ? new PassedKey(key.Name) : key;
@@ -55,6 +55,8 @@ internal sealed class PartitionPass(KeyspaceData data, IStore store, ushort part
 
         rows.Clear();
         spare.Enqueue(rows);
+
+        bool IsWanted(byte[] name) => HiddenName.RoleOf(name) != KeyRole.Retired && isWanted(name);
     }
 
     /// <summary>Offers the names of all keys that are entries or unsaved blocks.</summary>

@@ -12,12 +12,6 @@ internal sealed class RangeSweeps
     /// <summary>The number of elements from which a removal is written as a range tombstone.</summary>
     public int Threshold { get; init; } = int.MaxValue;
 
-    /// <inheritdoc cref="KeyspaceOptions.AvoidsRangeTombstones"/>
-    public bool AreAvoided { get; init; }
-
-    /// <inheritdoc cref="Abstractions.Limits.CounterTrimQuietMilliseconds"/>
-    public int QuietMilliseconds { get; init; }
-
     public IRangeSweeper Sweeper { private get; set; } = null!;
 
     public IReadOnlyList<RangeSweep> All => _all;
@@ -34,20 +28,6 @@ internal sealed class RangeSweeps
         foreach (RangeSweep sweep in _all)
         {
             if (name.SequenceEqual(sweep.Name) && except?.Sweeps.Contains(sweep) != true)
-            {
-                return sweep;
-            }
-        }
-
-        return null;
-    }
-
-    /// <summary>The sweep of a key that removes counters. In a cluster there is at most one.</summary>
-    public RangeSweep? FindWithCounters(ReadOnlySpan<byte> name)
-    {
-        foreach (RangeSweep sweep in _all)
-        {
-            if (sweep.Tombstone.WithCounters && name.SequenceEqual(sweep.Name))
             {
                 return sweep;
             }

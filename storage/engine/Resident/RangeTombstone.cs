@@ -39,8 +39,7 @@ internal sealed class RangeTombstone(byte[] from, byte[] to, VersionVector vecto
     /// <summary>The number of elements that the writer had in the range.</summary>
     public long Count { get; init; }
 
-    /// <summary>Whether it removes increments too. That is not a join: it is only right for a collection with the <see cref="Digest"/>, and in a
-    /// cluster only if all increments are its writer's.</summary>
+    /// <summary>Whether it removes increments too. That is not a join, so only a standalone node writes such a tombstone.</summary>
     public bool WithCounters { get; init; }
 
     /// <summary>Whether this node has removed the elements that it had.</summary>

@@ -18,6 +18,11 @@ internal sealed class RecordDigests(KeyTypeCatalog types)
     /// <summary>What a key contributes.</summary>
     public ulong Of(KeyEntry entry)
     {
+        if (entry.Role == KeyRole.Retired)
+        {
+            return 0;
+        }
+
         ulong all = entry.Elements?.DigestSum ?? 0;
         return types.Single is { } single ? all ^ ChangeOf(entry, [single.Kind.Tag], entry.Value, default) : all;
     }

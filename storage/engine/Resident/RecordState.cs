@@ -252,7 +252,7 @@ internal struct RecordState
     /// <summary>What a delete leaves of it; see <see cref="Cell.Clear"/>.</summary>
     public readonly RecordState Cleared(VersionVector clear, bool withCounters = false)
     {
-        if (IsCoveredBy(clear) && (withCounters || !IsCounter))
+        if (IsCoveredBy(clear))
         {
             return default;
         }

@@ -79,7 +79,7 @@ internal sealed class ResidentKeys(KeyspaceData data, HybridClock clock, Deadlin
         entry.IsTouched = false;
         entry.Version++;
         (bool wasCounted, bool hadDeadline) = (entry.IsCounted, entry.HasCountedDeadline);
-        bool counted = entry.HasContent;
+        bool counted = entry.IsClientKey;
         if (counted != entry.IsCounted)
         {
             entry.IsCounted = counted;
@@ -95,12 +95,16 @@ internal sealed class ResidentKeys(KeyspaceData data, HybridClock clock, Deadlin
             partitions.KeysWithDeadline[entry.Partition] += hasDeadline ? 1 : -1;
         }
 
-        if (StoredName.IsMarked(entry.Name))
+        if (entry.IsHidden)
+        {
+            data.Hidden.Settle(entry);
+        }
+        else if (StoredName.IsMarked(entry.Name))
         {
             data.Databases.Settle(entry, wasCounted, hadDeadline);
         }
 
-        if (!counted && entry.Elements is { Register.IsEmpty: false } or { HasDependents: true })
+        if (!counted && !entry.IsHidden && entry.Elements is { Register.IsEmpty: false } or { HasDependents: true })
         {
             data.Tombstones.Add(new Tombstone(entry, [StorageKeys.RegisterTag]));
         }
@@ -111,7 +115,7 @@ internal sealed class ResidentKeys(KeyspaceData data, HybridClock clock, Deadlin
             data.Doubts.Relist(entry);
         }
 
-        if (entry.Elements is { HasDependents: true })
+        if (entry is { Elements.HasDependents: true, IsHidden: false })
         {
             data.Garbage.Add(entry);
         }

@@ -5,12 +5,12 @@ using Marekvs.Abstractions.Crdt;
 namespace Marekvs.Storage.Engine.Resident;
 
 /// <summary>
-/// Gives the elements of a collection that was renamed in a cluster the dot of that rename whenever they are read, as if they had been
-/// copied. Their digest is unknown until all have been read, so a provisional one stands in for it.
+/// Gives the elements of a published collection the dot of the publication whenever they are read, as if that had written
+/// them. Their digest is unknown until all have been read, so a provisional one stands in for it.
 /// <code>vector | origin u32 | stamp u64 | is provisional u8 | if so: length varint, first suffix to recount | recounted u64</code>
 /// </summary>
 /// <param name="Before">Covers the elements that have moved in, and none that is written later.</param>
-/// <param name="Dot">The rename.</param>
+/// <param name="Dot">The publication.</param>
 internal sealed record Restamp(VersionVector Before, Dot Dot)
 {
     /// <summary>The first suffix that <see cref="Recounted"/> lacks; null once the collection has its exact digest.</summary>
@@ -21,7 +21,7 @@ internal sealed record Restamp(VersionVector Before, Dot Dot)
 
     public bool IsProvisional => RecountFrom is not null;
 
-    /// <summary>Stands for all elements at the time of the rename, on every replica that has applied it.</summary>
+    /// <summary>Stands for all elements at the time of the publication, on every replica that has applied it.</summary>
     public ulong ProvisionalDigest
     {
         get

@@ -20,6 +20,7 @@ namespace Marekvs.Storage.Engine.Resident;
 /// 0x17 space u16 | hash u64 | object ID u64 | index u32      a page of a large payload, see StoredValue; the hash is its PagedValue.Home
 /// 0x18 partition u16 | origin u32 | klen varint | key | suffix      the reset of that origin's slot in a counter, see StoredReset
 /// 0x19 partition u16 | key                         a delete that arrived before what it deletes, see StoredClears
+/// 0x1A key                                         lists a hidden key, see HiddenKeys
 /// 0x20 to 0x23                                     the rows of modules' change subscribers, see DerivedKeys
 /// </code>
 /// Derived records stand beside those they are derived from: under tag 2 deadline u64 | suffix for an element with
@@ -39,6 +40,7 @@ internal static class StorageKeys
     public const byte ValuePages = 0x17;
     public const byte CounterResets = 0x18;
     public const byte PendingDeletes = 0x19;
+    public const byte HiddenKeys = 0x1A;
 
     /// <summary>Bytes before the name of a head row or a large value, and before the suffix of an element row.</summary>
     public const int PrefixBytes = 1 + sizeof(ushort) + sizeof(ulong);
