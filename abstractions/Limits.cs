@@ -28,10 +28,6 @@ public static class Limits
     /// <summary>A stored value up to this size is loaded with its key; a longer one only when its bytes are needed.</summary>
     public const int LoadedValueBytesMax = 64 * 1024;
 
-    /// <summary>If the names of a stream's group and consumer are longer together, a claim or acknowledgement changes only as many entries
-    /// at once as fit into the working memory.</summary>
-    public const int PendingNameBytes = 1024;
-
     /// <summary>A write further beyond the end of a value does not allocate the zeros in between.</summary>
     public const int ValueGapBytesMax = 64 * 1024;
 

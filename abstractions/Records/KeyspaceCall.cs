@@ -153,7 +153,8 @@ public abstract class KeyspaceCall
     /// in a transaction or script. No ACL rule is checked, and a remote key is fetched.</summary>
     /// <param name="name">The key's name.</param>
     /// <param name="key">The key.</param>
-    /// <returns>False if the call has to run again with one more lock. Treat the key as absent.</returns>
+    /// <returns>False if the call has to run again with one more lock, or builds a large result in the
+    /// background. Treat the key as absent.</returns>
     public virtual bool TryOpenUnnamed(ReadOnlySpan<byte> name, out Key key)
     {
         key = default;
@@ -274,6 +275,15 @@ public abstract class KeyspaceCall
 
     /// <summary>Whether the call lacks data, so that it will be rolled back and run again.</summary>
     public virtual bool HasMissed => false;
+
+    /// <summary>Fails the call at once if so many more writes would exceed <c>memory.writeLimit</c>. The keyspace
+    /// counts every write itself, so only a handler that gathers its changes before it writes them needs this.
+    /// </summary>
+    /// <param name="records">The number of elements gathered so far.</param>
+    /// <param name="bytes">The size of their names and values.</param>
+    public virtual void ExpectWrites(long records, long bytes)
+    {
+    }
 
     /// <summary>The number of elements from which <see cref="WriteRangeTombstone"/> is used to remove a range.</summary>
     /// <param name="key">The key.</param>

@@ -3,6 +3,9 @@ namespace Marekvs.Abstractions.Records;
 /// <summary>Removes consecutive elements: a few one by one, many with a range tombstone.</summary>
 internal static class RangeRemoval
 {
+    /// <summary>After so many elements of an index, a removal checks whether its range has all of them.</summary>
+    private const int WholeKeyCheckedAt = 1024;
+
     public static void ByRank(KeyspaceCall call, Key key, RecordKind kind, ElementRange ranks)
     {
         Invariant.That(kind.HasRanges, "ranges of the kind can be removed");
@@ -24,7 +27,7 @@ internal static class RangeRemoval
 
         ElementCursor walk = key.ScanAt(kind, ranks.First, ranks.Reverse);
         walk.Expect(ranks.Count);
-        RemoveEach(key, kind, walk, to: default, ranks.Count);
+        RemoveEach(key, kind, walk, from: default, to: default, ranks.Count);
     }
 
     public static long ByName(KeyspaceCall call, Key key, RecordKind kind, ReadOnlySpan<byte> from, ReadOnlySpan<byte> to)
@@ -44,7 +47,9 @@ internal static class RangeRemoval
         }
 
         // After a miss, the range may only seem short.
-        return threshold <= key.CountOf(kind) && call.HasMissed ? 0 : RemoveEach(key, kind, key.Scan(kind, from), to, long.MaxValue);
+        return threshold <= key.CountOf(kind) && call.HasMissed
+            ? 0
+            : RemoveEach(key, kind, key.Scan(kind, from), from, to, long.MaxValue);
     }
 
     private static bool IsBefore(ElementCursor walk, ReadOnlySpan<byte> end) => end.IsEmpty || walk.Element.SequenceCompareTo(end) < 0;
@@ -63,33 +68,46 @@ internal static class RangeRemoval
         return count == 0;
     }
 
-    private static long RemoveEach(Key key, RecordKind kind, ElementCursor walk, ReadOnlySpan<byte> to, long atMost)
+    private static long RemoveEach(
+        Key key, RecordKind kind, ElementCursor walk, ReadOnlySpan<byte> from, ReadOnlySpan<byte> to, long atMost)
     {
-        List<byte[]>? names = null;
         long count = 0;
-        for (; count < atMost && walk.MoveNext() && IsBefore(walk, to); count++)
+        if (kind.Indexed is not { Index.NameOffset: int offset } indexed)
         {
-            if (kind.Indexed is { Index.NameOffset: int offset })
-            {
-                (names ??= []).Add(walk.Element[offset..].ToArray());
-            }
-            else
+            for (; count < atMost && walk.MoveNext() && IsBefore(walk, to); count++)
             {
                 key.RemoveAt(kind, walk);
             }
+
+            return count;
         }
 
-        if (names is not null && count == key.CountOf(kind) && key.Type is { Kinds.Count: 1 })
+        // Removing an element would disturb the walk over its index.
+        List<byte[]>? names = null;
+        (long total, long bytes) = (key.CountOf(kind), 0);
+        while (count < atMost && walk.MoveNext() && IsBefore(walk, to))
         {
-            key.Delete();
-            return count;
+            (names ??= []).Add(walk.Element[offset..].ToArray());
+            bytes += names[^1].Length;
+            key.Call.ExpectWrites(++count, bytes);
+            bool isAll = count == total ||
+                (count == WholeKeyCheckedAt && atMost >= total && HasAllBetween(key, kind, from, to));
+            if (isAll && key.Type is { Kinds.Count: 1 })
+            {
+                key.Delete();
+                return total;
+            }
         }
 
         for (int i = 0; i < names?.Count; i++)
         {
-            key.Remove(kind.Indexed!, names[i]);
+            key.Remove(indexed, names[i]);
         }
 
         return count;
     }
+
+    private static bool HasAllBetween(Key key, RecordKind kind, ReadOnlySpan<byte> from, ReadOnlySpan<byte> to) =>
+        key.Scan(kind) is var first && first.MoveNext() && first.Element.SequenceCompareTo(from) >= 0 &&
+        key.Scan(kind, reverse: true) is var last && last.MoveNext() && IsBefore(last, to);
 }

@@ -5,10 +5,12 @@ namespace Marekvs.Abstractions.Records;
 /// <returns>Bytes that are valid until the next write of the same call.</returns>
 public delegate ReadOnlySpan<byte> SortedValue(ElementCursor walk);
 
-/// <summary>Appends values to a key, which may be absent.</summary>
-/// <param name="key">The key.</param>
-/// <param name="values">The values in their order.</param>
-public delegate void ValueAppender(Key key, IReadOnlyList<byte[]> values);
+/// <summary>Adds the next value to the result of a sort.</summary>
+/// <param name="call">The call.</param>
+/// <param name="result">The result.</param>
+/// <param name="index">The number of values before this one.</param>
+/// <param name="value">The value.</param>
+public delegate void ValueAppender(KeyspaceCall call, ResultBuilder result, long index, ReadOnlySpan<byte> value);
 
 /// <summary>How SORT sees keys of a type.</summary>
 /// <param name="kind">The elements that are walked, maybe of an index.</param>

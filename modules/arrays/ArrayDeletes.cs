@@ -53,17 +53,16 @@ internal static class ArrayDeletes
             return Finish(call, array, before, before, "ardelrange");
         }
 
-        var meter = WriteMeter.ForTrim(call.Keyspace);
         long removed = 0;
         foreach (SlotRange range in ranges)
         {
-            removed += array.Remove(range, ref meter);
+            removed += array.Remove(range);
         }
 
-        return meter.IsDeferred ? Reply.None : Finish(call, array, before, removed, "ardelrange");
+        return Finish(call, array, before, removed, "ardelrange");
     }
 
-    /// <summary>Merges ranges that overlap: a sliced run does not see its own removals, and would count them twice.</summary>
+    /// <summary>Sorts the ranges and merges those that overlap, so that a long run takes one range tombstone.</summary>
     private static List<SlotRange> ParseDisjoint(CommandArgs args)
     {
         List<SlotRange> ranges = [];

@@ -27,7 +27,6 @@ internal static class ArrayRecords
     internal static readonly KeyType Type = new(
         "array", order: 7, isSingle: false, static _ => "sliced-array", Element, Cursor)
     {
-        Staging = Staging.Anywhere,
         Events = KeyspaceEvents.Array,
         Propagate = ArrayPropagation.Write,
         Rdb = new RdbForm(ArrayDump.Write, ArrayDump.Read, RdbValueType.Array),

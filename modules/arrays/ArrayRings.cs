@@ -23,11 +23,7 @@ internal static class ArrayRings
             return Reply.WrongType;
         }
 
-        if (Resize(call.Keyspace, array, (ulong)size) is not ulong cursor)
-        {
-            return Reply.None;
-        }
-
+        ulong cursor = Resize(call.Keyspace, array, (ulong)size);
         for (int i = 3; i < call.Args.Count; i++)
         {
             cursor %= (ulong)size;
@@ -91,8 +87,8 @@ internal static class ArrayRings
         : [new(cursor - 1, 0), new(length - 1, length - (count - cursor))];
 
     /// <summary>Lays a ring out anew, oldest value first, if it shrinks, or grows after it has gone round.</summary>
-    /// <returns>Where to go on, or null if the command has to run in slices.</returns>
-    private static ulong? Resize(KeyspaceCall keyspace, SparseArray array, ulong size)
+    /// <returns>Where to go on.</returns>
+    private static ulong Resize(KeyspaceCall keyspace, SparseArray array, ulong size)
     {
         (ulong cursor, ulong length) = (array.Cursor, array.Length);
         bool hasGoneRound = cursor > 0 && cursor < length;
@@ -101,53 +97,39 @@ internal static class ArrayRings
             return cursor;
         }
 
-        var meter = new WriteMeter(keyspace);
-        ulong kept = CountUpToGap(array, Before(cursor % length, length, Math.Min(size, length)), ref meter);
-        if (kept > 0 && !meter.IsDeferred)
+        List<byte[]> newestFirst = ReadUpToGap(keyspace, array, Before(cursor % length, length, Math.Min(size, length)));
+        ulong kept = 0;
+        for (int i = newestFirst.Count - 1; i >= 0; i--)
         {
-            // Only a sliced run can overwrite what it has yet to read.
-            IEnumerable<byte[]> values = [];
-            foreach (SlotRange range in Before(cursor % length, length, kept))
-            {
-                values = ValuesOf(array.Walk(range.Reversed)).Concat(values);
-            }
-
-            ulong index = 0;
-            foreach (byte[] value in keyspace.IsSliced ? values : [.. values])
-            {
-                array.Set(index++, value);
-            }
+            array.Set(kept++, newestFirst[i]);
         }
 
         // Where nothing is kept there is a cursor, by which the key and its time to live stay.
-        array.Remove(new SlotRange(kept, ArrayIndex.Max), ref meter);
-        return meter.IsDeferred ? null : kept;
+        array.Remove(new SlotRange(kept, ArrayIndex.Max));
+        return kept;
     }
 
-    /// <summary>Counts the slots before the first empty one.</summary>
-    private static ulong CountUpToGap(SparseArray array, SlotRange[] ranges, ref WriteMeter meter)
+    /// <summary>The values of the slots before the first empty one.</summary>
+    private static List<byte[]> ReadUpToGap(KeyspaceCall keyspace, SparseArray array, SlotRange[] ranges)
     {
-        ulong count = 0;
+        List<byte[]> values = [];
+        long bytes = 0;
         foreach (SlotRange range in ranges)
         {
             ElementWalk walk = array.Walk(range);
-            for (ulong step = 0; step < range.Length; step++, count++)
+            for (ulong step = 0; step < range.Length; step++)
             {
-                if (!walk.MoveNext() || walk.Index != range.At(step) || !meter.TryAdd(walk.Value.Length))
+                if (!walk.MoveNext() || walk.Index != range.At(step))
                 {
-                    return count;
+                    return values;
                 }
+
+                values.Add(walk.Value.ToArray());
+                bytes += walk.Value.Length;
+                keyspace.ExpectWrites(values.Count, bytes);
             }
         }
 
-        return count;
-    }
-
-    private static IEnumerable<byte[]> ValuesOf(ElementWalk walk)
-    {
-        while (walk.MoveNext())
-        {
-            yield return walk.Value.ToArray();
-        }
+        return values;
     }
 }

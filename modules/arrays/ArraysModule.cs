@@ -35,9 +35,9 @@ public sealed class ArraysModule : IModule
             Row("ARCOUNT", 2, ReadOnly | Fast, Reads, ArrayFigures.Count, Since, "O(1)",
                 "Counts the elements of an array."),
             Row("ARDEL", -3, Write | Fast, Deletes, ArrayDeletes.Delete, Since, EachSlot,
-                "Empties slots of an array.").Sliced(Slicing.Elements).Routed(),
+                "Empties slots of an array.").Routed(),
             Row("ARDELRANGE", -4, Write, Deletes, ArrayDeletes.DeleteRanges, Since, EachInRange,
-                "Empties ranges of an array.").Sliced(Slicing.Ranges).Routed(),
+                "Empties ranges of an array.").Routed(),
             Row("ARGET", 3, ReadOnly | Fast, Reads, ArrayReads.Get, Since, OneSlot,
                 "Reads a slot of an array."),
             Row("ARGETRANGE", 4, ReadOnly, Reads, ArrayReads.GetRange, Since, EachAnswered,
@@ -56,7 +56,7 @@ public sealed class ArraysModule : IModule
             Row("ARMGET", -3, ReadOnly | Fast, Reads, ArrayReads.GetMany, Since, EachSlot,
                 "Reads slots of an array."),
             Row("ARMSET", -4, Write | DenyOom | Fast, Updates, ArrayWrites.SetMany, Since, EachSlot,
-                "Writes values into an array, each at an index of its own.").Sliced(Slicing.Elements),
+                "Writes values into an array, each at an index of its own."),
             Row("ARNEXT", 2, ReadOnly | Fast, Reads, ArrayInserts.Next, Since, OneSlot,
                 "Returns the cursor position of an array."),
             Row("AROP", -5, ReadOnly, Reads, ArrayAggregates.Aggregate, Since, EachInRange,
@@ -69,6 +69,6 @@ public sealed class ArraysModule : IModule
             Row("ARSEEK", 3, Write | Fast, Updates, ArrayInserts.Seek, Since, OneSlot,
                 "Moves the cursor of an array.").Routed(),
             Row("ARSET", -4, Write | DenyOom | Fast, Updates, ArrayWrites.Set, Since, EachSlot,
-                "Writes values into an array from an index on.").Sliced(Slicing.Elements));
+                "Writes values into an array from an index on."));
     }
 }

@@ -55,8 +55,7 @@ internal readonly ref struct SparseArray(Key key)
         _key.Remove(ArrayRecords.Element, ArrayIndex.Encode(index, stackalloc byte[ArrayIndex.Bytes]));
 
     /// <returns>The number of elements removed.</returns>
-    internal long Remove(SlotRange range, ref WriteMeter meter) => meter.RemoveRange(
-        _key,
+    internal long Remove(SlotRange range) => _key.RemoveRange(
         ArrayRecords.Element,
         ArrayIndex.Encode(range.Low, stackalloc byte[ArrayIndex.Bytes]),
         ArrayIndex.Encode(range.High + 1, stackalloc byte[ArrayIndex.Bytes]));

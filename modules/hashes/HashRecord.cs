@@ -23,7 +23,6 @@ internal static class HashRecord
 
     internal static readonly KeyType Type = new("hash", order: 2, isSingle: false, EncodingOf, Kind)
     {
-        Staging = Staging.Anywhere,
         Events = KeyspaceEvents.Hash,
         ElementsExpired = (KeyspaceEvents.Hash, "hexpired"),
         Fields = Kind,

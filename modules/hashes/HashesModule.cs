@@ -36,7 +36,7 @@ public sealed class HashesModule : IModule
         registry.AddCommands(
             Group,
             Row("HDEL", -3, Write | Fast, KeySpec.One.Used(RW | Delete), HashFields.Remove, "2.0.0", EachField,
-                "Removes fields of a hash; deletes the key once empty.").Sliced(Slicing.Elements).Routed(),
+                "Removes fields of a hash; deletes the key once empty.").Routed(),
             Row("HEXISTS", 3, ReadOnly | Fast, LooksAt, HashFields.Contains, "2.0.0", "O(1)",
                 "Checks whether a hash has a field."),
             Row("HGET", 3, ReadOnly | Fast, KeySpec.One, HashFields.Get, "2.0.0", "O(1)",
@@ -54,7 +54,7 @@ public sealed class HashesModule : IModule
             Row("HMGET", -3, ReadOnly | Fast, KeySpec.One, HashFields.GetMany, "2.0.0", EachField,
                 "Returns the values of many fields."),
             Row("HMSET", -4, Write | DenyOom | Fast, Changes, HashFields.SetMany, "2.0.0", EachField,
-                "Sets many fields of a hash; the old form of HSET.").Sliced(Slicing.Elements).Blind(),
+                "Sets many fields of a hash; the old form of HSET.").Blind(),
             Row("HRANDFIELD", -2, ReadOnly, KeySpec.One, HashDraws.Draw, "6.2.0",
                 "O(N) where N is the number of fields returned.",
                 "Returns fields of a hash chosen at random.", AnyOutput),
@@ -62,7 +62,7 @@ public sealed class HashesModule : IModule
                 "O(1) for each call, O(N) for iterating over all fields.",
                 "Iterates incrementally over the fields of a hash and their values.", AnyOutput),
             Row("HSET", -4, Write | DenyOom | Fast, Changes, HashFields.Set, "2.0.0", EachField,
-                "Sets fields of a hash; creates it when absent.").Sliced(Slicing.Elements).Blind(),
+                "Sets fields of a hash; creates it when absent.").Blind(),
             Row("HSETNX", 4, Write | DenyOom | Fast, KeySpec.One.Used(RW | Insert), HashFields.SetIfAbsent, "2.0.0",
                 "O(1)",
                 "Sets a field of a hash only if it does not exist.").Routed(),
@@ -83,15 +83,15 @@ public sealed class HashesModule : IModule
         Row("HIMPORT|PREPARE", -4, OfConnection | DenyOom, KeySpec.None, HashImports.Prepare, "8.10.0", EachField,
             "Defines a named list of fields for this connection.").Repeatable(),
         Row("HIMPORT|SET", -5, OfConnection | Write | DenyOom, KeySpec.Range(2, 2).Used(OW | Update), HashImports.Set,
-            "8.10.0", EachField, "Replaces a hash by values for the fields of a fieldset.").Sliced(Slicing.Content));
+            "8.10.0", EachField, "Replaces a hash by values for the fields of a fieldset."));
 
     /// <summary>The commands that know of times to live of fields.</summary>
     private static void RegisterExpiry(IModuleRegistry registry) => registry.AddCommands(
         Group,
         Row("HEXPIRE", -6, Write | Fast, Changes, FieldExpiry.InSeconds, "7.4.0", EachField,
-            "Gives fields a time to live in seconds.").Sliced(Slicing.Elements),
+            "Gives fields a time to live in seconds."),
         Row("HEXPIREAT", -6, Write | Fast, Changes, FieldExpiry.AtSeconds, "7.4.0", EachField,
-            "Sets fields to expire at a unix time in seconds.").Sliced(Slicing.Elements),
+            "Sets fields to expire at a unix time in seconds."),
         Row("HEXPIRETIME", -5, ReadOnly | Fast, KeySpec.One, FieldTimes.Seconds, "7.4.0", EachField,
             "Returns the unix times, in seconds, when fields expire."),
         Row("HGETDEL", -5, Write | Fast, KeySpec.One.Used(RW | Access | Delete), FieldTakes.GetAndDelete, "8.0.0",
@@ -100,17 +100,17 @@ public sealed class HashesModule : IModule
         Row("HGETEX", -5, Write | Fast, KeySpec.One, FieldTakes.GetAndExpire, "8.0.0", EachField,
             "Returns the values of fields and sets or removes their time to live."),
         Row("HPERSIST", -5, Write | Fast, Changes, FieldExpiry.Persist, "7.4.0", EachField,
-            "Removes the time to live of fields.").Sliced(Slicing.Elements),
+            "Removes the time to live of fields."),
         Row("HPEXPIRE", -6, Write | Fast, Changes, FieldExpiry.InMilliseconds, "7.4.0", EachField,
-            "Gives fields a time to live in milliseconds.").Sliced(Slicing.Elements),
+            "Gives fields a time to live in milliseconds."),
         Row("HPEXPIREAT", -6, Write | Fast, Changes, FieldExpiry.AtMilliseconds, "7.4.0", EachField,
-            "Sets fields to expire at a unix time in milliseconds.").Sliced(Slicing.Elements),
+            "Sets fields to expire at a unix time in milliseconds."),
         Row("HPEXPIRETIME", -5, ReadOnly | Fast, KeySpec.One, FieldTimes.Milliseconds, "7.4.0", EachField,
             "Returns the unix times, in milliseconds, when fields expire."),
         Row("HPTTL", -5, ReadOnly | Fast, KeySpec.One, FieldTimes.MillisecondsLeft, "7.4.0", EachField,
             "Returns the time to live of fields in milliseconds.", AnyOutput),
         Row("HSETEX", -6, Write | DenyOom | Fast, Changes, FieldWrites.SetAndExpire, "8.0.0", EachField,
-            "Sets fields of a hash with a time to live.").Sliced(Slicing.Elements).Routed(CommandRouting.When(FieldOptions.HasCondition)),
+            "Sets fields of a hash with a time to live.").Routed(CommandRouting.When(FieldOptions.HasCondition)),
         Row("HTTL", -5, ReadOnly | Fast, KeySpec.One, FieldTimes.SecondsLeft, "7.4.0", EachField,
             "Returns the time to live of fields in seconds.", AnyOutput));
 }

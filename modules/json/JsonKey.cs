@@ -16,7 +16,6 @@ internal static class JsonKey
 
     public static readonly KeyType Type = new(Name, order: 8, isSingle: false, static _ => "raw", JsonRecords.Root, JsonRecords.Part, JsonRecords.Increment)
     {
-        Staging = Staging.Anywhere,
         Rdb = RdbForm.OfModule(new RdbModuleType(Name, TextVersion, CborVersion), Save, Load),
         Propagate = JsonPropagation.Write,
         FindGarbage = JsonGarbage.Find,
@@ -39,7 +38,7 @@ internal static class JsonKey
     {
         try
         {
-            new JsonEditor(keyspace: null).SetRoot(key, reader.Version switch
+            new JsonEditor().SetRoot(key, reader.Version switch
             {
                 CborVersion => CborParser.Parse(reader.ReadString()),
                 TextVersion or TextVersion - 1 => JsonParser.Parse(reader.ReadString()),

@@ -62,7 +62,6 @@ internal static class JsonUpdates
         }
 
         RespWriter writer = call.Writer;
-        var removals = new NestedRemovals((place, count) => place == Normalize(index, count));
         return ForEach(call, path, JsonType.Array, "json.arrpop", (editor, key, node) =>
         {
             var array = new JsonArray(key, node);
@@ -71,31 +70,25 @@ internal static class JsonUpdates
                 return Reply.Nil;
             }
 
-            ReplyFormats.Write(key, removals.RestOf(key, element), format, writer);
+            ReplyFormats.Write(key, element, format, writer);
             editor.Remove(key, element);
             return Reply.Written;
-        }, removals);
+        }, removes: true);
     }
 
     public static Reply Trim(in CommandCall call)
     {
         (long start, long stop) = (IntegerAt(call, 3), IntegerAt(call, 4));
-        (long From, long To) kept(long count)
-        {
-            long from = Math.Clamp(start < 0 ? start + count : start, 0, count);
-            return (from, Math.Max(from, Math.Min(Normalize(stop, count) + 1, count)));
-        }
-
-        var removals = new NestedRemovals((index, count) => index < kept(count).From || index >= kept(count).To);
         return ForEach(call, PathAt(call, 2), JsonType.Array, "json.arrtrim", (editor, key, node) =>
         {
             var array = new JsonArray(key, node);
-            (long from, long to) = kept(array.Count);
+            long from = Math.Clamp(start < 0 ? start + array.Count : start, 0, array.Count);
+            long to = Math.Max(from, Math.Min(Normalize(stop, array.Count) + 1, array.Count));
             (JsonNode? first, JsonNode? beforeKept) = (array.At(key, 0), array.At(key, from - 1));
             editor.RemoveElements(key, array, array.At(key, to), array.At(key, array.Count - 1));
             editor.RemoveElements(key, array, first, beforeKept);
             return Reply.Integer(to - from);
-        }, removals);
+        }, removes: true);
     }
 
     public static Reply Increment(in CommandCall call) => Calculate(call, "json.numincrby", static (left, right) => left + right, isIncrement: true);
@@ -122,14 +115,19 @@ internal static class JsonUpdates
         });
 
     /// <summary>Updates all matches of a type. A JSONPath gets a reply for each match, and a legacy path that of the last update.</summary>
-    private static Reply ForEach(in CommandCall call, JsonPath path, JsonType type, string eventName, Update update, NestedRemovals? removals = null)
+    private static Reply ForEach(in CommandCall call, JsonPath path, JsonType type, string eventName, Update update, bool removes = false)
     {
         JsonNode root = JsonKey.Open(call, 1, out Key key) ?? throw NoKey();
-        using var matches = WriteTargets.Distinct(key, path, root);
-        JsonEditor editor = removals is null ? new JsonEditor(call.Keyspace) : JsonEditor.ForTrim(call.Keyspace);
+        var matches = WriteTargets.Distinct(key, path, root);
+        var editor = new JsonEditor();
         RespWriter writer = call.Writer;
+        if (removes && matches.IsNested)
+        {
+            update = UpdateInnerFirst(editor, key, matches.InnerFirst.Where(node => node.Type == type), update, writer);
+        }
+
         (int mark, long count) = (writer.Length, 0);
-        void answer(Key key, JsonNode node, Update run)
+        foreach (JsonNode node in matches.Nodes)
         {
             if (path.IsLegacy && node.Type == type)
             {
@@ -138,31 +136,8 @@ internal static class JsonUpdates
 
             if (!path.IsLegacy || node.Type == type)
             {
-                writer.Write(node.Type == type ? run(editor, key, node) : Reply.Nil);
+                writer.Write(node.Type == type ? update(editor, key, node) : Reply.Nil);
                 count++;
-            }
-        }
-
-        if (removals is null || !matches.IsNested)
-        {
-            matches.ForEach(key, (key, node) => answer(key, node, update));
-        }
-        else if (call.Keyspace.IsSliced)
-        {
-            removals.Matches = matches.Contains;
-            matches.ForEach(key, (key, node) =>
-            {
-                editor.SkipsWrites = node.Type == type && removals.Contain(key, node);
-                answer(key, node, update);
-            });
-        }
-        else
-        {
-            List<JsonNode> nodes = matches.ToList(key);
-            Update replay = UpdateInnerFirst(editor, key, nodes.Where(node => node.Type == type), update, writer);
-            foreach (JsonNode node in nodes)
-            {
-                answer(key, node, replay);
             }
         }
 
@@ -175,13 +150,13 @@ internal static class JsonUpdates
         return path.IsLegacy && count == 0 ? throw NoPath(path, type) : Reply.Written;
     }
 
-    /// <summary>An update of an outer array may remove the inner ones, and has to see what has become of them.</summary>
+    /// <summary>Updates nested arrays in one order, and keeps their replies for another.</summary>
     /// <returns>What writes the reply that a node got.</returns>
     private static Update UpdateInnerFirst(JsonEditor editor, Key key, IEnumerable<JsonNode> arrays, Update update, RespWriter writer)
     {
         Dictionary<JsonNode, byte[]> replies = [];
         int mark = writer.Length;
-        foreach (JsonNode node in arrays.OrderByDescending(static node => node.Depth))
+        foreach (JsonNode node in arrays)
         {
             writer.Write(update(editor, key, node.Refreshed()));
             replies[node] = writer.Written[mark..].ToArray();
@@ -200,14 +175,13 @@ internal static class JsonUpdates
         JsonPath path = PathAt(call, 2);
         var operand = JsonNode.Literal(JsonParser.Parse(call.Args[3]));
         JsonNode root = JsonKey.Open(call, 1, out Key key) ?? throw NoKey();
-        var editor = new JsonEditor(call.Keyspace);
+        var editor = new JsonEditor();
         RespWriter writer = call.Writer;
         (int mark, long count) = (writer.Length, 0);
         JsonNode? last = null;
         var text = new JsonText();
         text.Begin(JsonType.Array);
-        using var matches = WriteTargets.Distinct(key, path, root);
-        matches.ForEach(key, (key, node) =>
+        foreach (JsonNode node in WriteTargets.Distinct(key, path, root).Nodes)
         {
             JsonNode result = node.IsNumber ? last = JsonNode.Literal(apply(key, node).Pack()) : JsonNode.Literal(new[] { (byte)JsonType.Null });
             count++;
@@ -219,7 +193,8 @@ internal static class JsonUpdates
             {
                 text.Element().Write(key, result);
             }
-        });
+        }
+
         JsonWrites.Notify(call, editor.HasWritten, eventName, key);
         if (writer.IsResp3)
         {

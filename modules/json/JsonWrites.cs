@@ -62,7 +62,7 @@ internal static class JsonWrites
             value = rounded.WrittenMemory;
         }
 
-        return SetAt(call, 1, new JsonEditor(call.Keyspace), value, "json.set", mayAdd, mayReplace) ? Reply.Ok : Reply.Nil;
+        return SetAt(call, 1, new JsonEditor(), value, "json.set", mayAdd, mayReplace) ? Reply.Ok : Reply.Nil;
     }
 
     public static Reply SetMany(in CommandCall call)
@@ -72,19 +72,12 @@ internal static class JsonWrites
             return Reply.WrongArity(call.Command);
         }
 
-        using PendingWrites? pending = call.Keyspace.IsSliced ? new PendingWrites(call.Keyspace) : null;
-        var editor = new JsonEditor(call.Keyspace, pending);
+        var editor = new JsonEditor();
         bool areAllSet = true;
         for (int i = 1; i < call.Args.Count; i += 3)
         {
             ReadOnlyMemory<byte> value = JsonParser.Parse(call.Args[i + 2]);
-            pending?.BeginStep(call.Args[i], value);
             areAllSet &= SetAt(call, i, editor, value, "json.mset");
-        }
-
-        if (pending is not null)
-        {
-            WritePending(call, editor, pending);
         }
 
         return areAllSet ? Reply.Ok : Reply.Nil;
@@ -95,13 +88,15 @@ internal static class JsonWrites
         JsonPath path = PathAt(call, 2);
         ReadOnlyMemory<byte> patch = JsonParser.Parse(call.Args[3]);
         JsonNode? root = JsonKey.Open(call, 1, out Key key);
-        using var matches = WriteTargets.Distinct(key, path, root);
-        var editor = new JsonEditor(call.Keyspace);
-        matches.ForEach(
-            key, matches.IsNested ? new NestedMerge(editor, matches.Contains, patch).Apply : (key, node) => MergePatch.Apply(editor, key, node, patch));
+        var matches = WriteTargets.Distinct(key, path, root);
+        var editor = new JsonEditor();
+        foreach (JsonNode node in matches.IsNested ? matches.InnerFirst : matches.Nodes)
+        {
+            MergePatch.Apply(editor, key, matches.IsNested ? node.Refreshed() : node, patch);
+        }
 
         bool isNull = Packed.TypeOf(patch.Span) == JsonType.Null;
-        bool isDone = matches.Count > 0 || (isNull && root is not null) || Add(editor, key, root, path, MergePatch.WithoutNulls(patch));
+        bool isDone = matches.Nodes.Count > 0 || (isNull && root is not null) || Add(editor, key, root, path, MergePatch.WithoutNulls(patch));
         Notify(call, editor.HasWritten, "json.merge", key);
         return isDone ? Reply.Ok : Reply.Nil;
     }
@@ -110,10 +105,14 @@ internal static class JsonWrites
     {
         AtMost(call, 3);
         JsonPath path = PathAt(call, 2);
-        var editor = JsonEditor.ForTrim(call.Keyspace);
+        var editor = new JsonEditor();
         JsonNode? root = JsonKey.Open(call, 1, out Key key);
-        using var matches = WriteTargets.Outermost(key, path, root);
-        matches.ForEach(key, editor.Remove);
+        List<JsonNode> matches = WriteTargets.Outermost(key, path, root);
+        foreach (JsonNode node in matches)
+        {
+            editor.Remove(key, node);
+        }
+
         Notify(call, editor.HasWritten, "json.del", key);
         return Reply.Integer(matches.Count);
     }
@@ -123,10 +122,9 @@ internal static class JsonWrites
         AtMost(call, 3);
         JsonPath path = PathAt(call, 2);
         JsonNode root = JsonKey.Open(call, 1, out Key key) ?? throw NoKey();
-        var editor = JsonEditor.ForTrim(call.Keyspace);
+        var editor = new JsonEditor();
         long cleared = 0;
-        using var matches = WriteTargets.Outermost(key, path, root);
-        matches.ForEach(key, (key, node) =>
+        foreach (JsonNode node in WriteTargets.Outermost(key, path, root))
         {
             if (node.IsNumber && node.Number(key).Float != 0)
             {
@@ -138,7 +136,8 @@ internal static class JsonWrites
                 editor.Clear(key, node);
                 cleared++;
             }
-        });
+        }
+
         Notify(call, editor.HasWritten, "json.clear", key);
         return Reply.Integer(cleared);
     }
@@ -151,18 +150,6 @@ internal static class JsonWrites
         }
     }
 
-    private static void WritePending(in CommandCall call, JsonEditor editor, PendingWrites pending)
-    {
-        int opened = -1;
-        Key key = default;
-        foreach ((int step, JsonTarget target) in pending.ReadFinal())
-        {
-            key = step == opened ? key : JsonKey.Open(call, 1 + (3 * step));
-            opened = step;
-            editor.WritePending(key, target);
-        }
-    }
-
     /// <summary>Sets the value at the key and the path that begin at an argument.</summary>
     private static bool SetAt(
         in CommandCall call, int argument, JsonEditor editor, ReadOnlyMemory<byte> value, string eventName, bool mayAdd = true, bool mayReplace = true)
@@ -171,14 +158,15 @@ internal static class JsonWrites
         Key key = JsonKey.Open(call, argument);
 
         // A document that is replaced in any case need not be read.
-        JsonNode? root = path.IsRoot && mayAdd && mayReplace ? null : editor.RootOf(key);
-        using var matches = WriteTargets.Outermost(key, path, root);
-        if (mayReplace)
+        JsonNode? root = path.IsRoot && mayAdd && mayReplace ? null : JsonNode.RootOf(key);
+        List<JsonNode> replaced = mayReplace ? WriteTargets.Outermost(key, path, root) : [];
+        foreach (JsonNode node in replaced)
         {
-            matches.ForEach(key, (key, node) => editor.Replace(key, node, value));
+            editor.Replace(key, node, value);
         }
 
-        bool isSet = matches.Count > 0 ? mayReplace : mayAdd && Add(editor, key, root, path, value);
+        bool hasMatch = mayReplace ? replaced.Count > 0 : root is not null && path.Select(key, root).Count > 0;
+        bool isSet = hasMatch ? mayReplace : mayAdd && Add(editor, key, root, path, value);
         Notify(call, isSet, eventName, key);
         return isSet;
     }

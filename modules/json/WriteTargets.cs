@@ -2,100 +2,63 @@ using Marekvs.Abstractions;
 using Marekvs.Abstractions.Records;
 using Marekvs.Modules.Json.Documents;
 using Marekvs.Modules.Json.Paths;
-using Marekvs.Modules.Json.Values;
 
 namespace Marekvs.Modules.Json;
 
-/// <summary>The matches that a write applies to, each location once.</summary>
-internal sealed class WriteTargets : IDisposable
+/// <summary>The matches that a write applies to, each location once. They are all found before the first write, which
+/// would disturb the search.</summary>
+internal sealed class WriteTargets
 {
-    private readonly MatchList _matches;
-    private NodeSet? _seen;
+    private readonly bool _skipsInner;
+    private readonly HashSet<Guid>? _seen;
+    private long _bytes;
+    private long _checkedBytes;
 
     private WriteTargets(Key key, JsonPath path, JsonNode? root, bool skipsInner)
     {
         MatchList all = root is null ? MatchList.None : path.Select(key, root);
-        MatchList distinct = all.Count < 2 || path.IsDisjoint ? all : new MatchList(key, (key, visit) => VisitDistinct(key, all, skipsInner, visit));
-        _matches = distinct.Count == all.Count ? all : distinct;
+        (_skipsInner, _seen) = (skipsInner, all.Count < 2 || path.IsDisjoint ? null : []);
+        all.ForEach(key, Add);
     }
 
-    public int Count => _matches.Count;
+    public List<JsonNode> Nodes { get; } = new(capacity: 1);
 
     /// <summary>Whether a match lies inside another one.</summary>
     public bool IsNested { get; private set; }
 
+    /// <summary>The order in which nested matches are written: a write to an outer one may remove the inner ones, and
+    /// has to see what has become of them. Read each through <see cref="JsonNode.Refreshed"/>.</summary>
+    public IEnumerable<JsonNode> InnerFirst => Nodes.OrderByDescending(static node => node.Depth);
+
     public static WriteTargets Distinct(Key key, JsonPath path, JsonNode? root) => new(key, path, root, skipsInner: false);
 
     /// <summary>Without those inside another one. For writes that replace or remove what a value contains.</summary>
-    public static WriteTargets Outermost(Key key, JsonPath path, JsonNode? root) => new(key, path, root, skipsInner: true);
-
-    /// <summary>Whether a value is a match. Only for those that are <see cref="IsNested"/>.</summary>
-    public bool Contains(JsonNode node) => _seen!.Contains(node);
-
-    /// <summary>Writes each. If they exceed the working memory, the command moves into slices, where writes do not disturb the search.</summary>
-    public void ForEach(Key key, MatchVisitor write)
-    {
-        if (_matches.IsHeld || key.Call.IsSliced)
-        {
-            _matches.ForEach(key, write);
-            return;
-        }
-
-        foreach (JsonNode node in ToList(key))
-        {
-            write(key, node);
-        }
-    }
-
-    /// <summary>Holds them all, unless they exceed the working memory and the command can move into slices.</summary>
-    public List<JsonNode> ToList(Key key)
-    {
-        if (!_matches.IsHeld && key.Call.TryRunInSlices())
-        {
-            // This error is never sent.
-            throw new JsonCommandException("ERR the command runs again in slices");
-        }
-
-        List<JsonNode> nodes = [];
-        long bytes = 0;
-        _matches.ForEach(key, (_, node) =>
-        {
-            bytes += node.BytesBeyond(nodes.LastOrDefault());
-            nodes.Add(node);
-            if (bytes >= HeapRoom.AskFrom)
-            {
-                HeapRoom.OfProcess.Take(bytes);
-                bytes = 0;
-            }
-        });
-        return nodes;
-    }
-
-    public void Dispose() => _seen?.Dispose();
+    public static List<JsonNode> Outermost(Key key, JsonPath path, JsonNode? root) =>
+        new WriteTargets(key, path, root, skipsInner: true).Nodes;
 
     /// <remarks>A path matches a value before any inside it.</remarks>
-    private void VisitDistinct(Key key, MatchList all, bool skipsInner, MatchVisitor visit)
+    private void Add(Key key, JsonNode node)
     {
-        var seen = new NodeSet(key.Call);
-        try
+        if (_seen is not null)
         {
-            all.ForEach(key, (key, node) =>
+            bool isInside = (_skipsInner || !IsNested) && IsInsideMatch(node);
+            IsNested |= isInside;
+            if ((isInside && _skipsInner) || !_seen.Add(node.PrefixHash))
             {
-                bool isInside = (skipsInner || !IsNested) && seen.ContainsAncestorOf(node);
-                IsNested |= isInside;
-                if (!(isInside && skipsInner) && seen.Add(node))
-                {
-                    visit(key, node);
-                }
-            });
-            _seen ??= seen;
-        }
-        finally
-        {
-            if (_seen != seen)
-            {
-                seen.Dispose();
+                return;
             }
         }
+
+        _bytes += node.BytesBeyond(Nodes.LastOrDefault());
+        Nodes.Add(node);
+        if (Nodes.Count > 1 && _bytes - _checkedBytes >= HeapRoom.AskFrom)
+        {
+            key.Call.ExpectWrites(records: 0, _bytes);
+            HeapRoom.OfProcess.Take(_bytes - _checkedBytes);
+            _checkedBytes = _bytes;
+        }
     }
+
+    private bool IsInsideMatch(JsonNode node) =>
+        node.Parent is { } parent && (_seen!.Contains(parent.PrefixHash) || IsInsideMatch(parent));
 }

@@ -5,8 +5,7 @@ using Marekvs.Abstractions.Resp;
 
 namespace Marekvs.Modules.Keys;
 
-/// <summary>RENAME, RENAMENX, COPY. The destination is written before the source goes, so that a node which has only
-/// part of the call shows both and never neither.</summary>
+/// <summary>RENAME, RENAMENX, COPY and MOVE.</summary>
 internal static class KeyCopies
 {
     private static ReadOnlySpan<byte> SameObject => "ERR source and destination objects are the same"u8;
@@ -32,12 +31,7 @@ internal static class KeyCopies
             return Reply.Boolean(false);
         }
 
-        if (NeedsSlices(source, destination) && call.Keyspace.TryRunInSlices())
-        {
-            return Reply.None;
-        }
-
-        source.MoveTo(destination);
+        Move(source, destination);
         call.Keyspace.Notify(KeyspaceEvents.Generic, "move_from", source.Name);
         NotifyIn(call, other, "move_to", destination);
         return Reply.Boolean(true);
@@ -102,25 +96,20 @@ internal static class KeyCopies
             return Reply.Boolean(false);
         }
 
-        if (NeedsSlices(source, destination) && call.Keyspace.TryRunInSlices())
-        {
-            return Reply.None;
-        }
-
-        KeyType? before = destination.Type;
-        destination.Delete();
-        source.CopyTo(destination);
-        NotifyIn(call, database, "copy_to", destination, before, source.Type);
+        (KeyType? before, KeyType? after) = (destination.Type, source.Type);
+        ResultBuilder result = destination.Replace();
+        result.CopyFrom(source);
+        result.Publish();
+        NotifyIn(call, database, "copy_to", destination, before, after);
         return Reply.Boolean(true);
     }
 
-    private static bool NeedsSlices(Key source, Key destination) =>
-        source.Type is { IsSingle: true, Kind: var kind } ? destination.NeedsParts(kind, LengthOf(source, kind)) : source.IsLarge;
-
-    private static int LengthOf(Key key, RecordKind kind) =>
-        key.PagedLength(kind) is > 0 and int paged ? paged
-        : key.TryGet(kind, default, out ElementValue value) && !value.HasCounter ? value.Payload.Length
-        : 0;
+    private static void Move(Key source, Key destination)
+    {
+        ResultBuilder result = destination.Replace();
+        result.MoveFrom(source);
+        result.Publish();
+    }
 
     private static Key OpenIn(in CommandCall call, int database, ReadOnlySpan<byte> name)
     {
@@ -159,13 +148,7 @@ internal static class KeyCopies
         after!.OnRename?.Invoke(source, destination.Name);
         if (!source.TryRename(destination))
         {
-            if (NeedsSlices(source, destination) && call.Keyspace.TryRunInSlices())
-            {
-                return false;
-            }
-
-            destination.Delete();
-            source.MoveTo(destination);
+            Move(source, destination);
         }
 
         call.Keyspace.Notify(KeyspaceEvents.Generic, "rename_from", source.Name);

@@ -73,10 +73,11 @@ internal static class KeyDumps
         }
 
         KeyType? before = key.Type;
-        bool existed = key.Delete();
-        if (RdbPayload.HasForeignType(call.Args[3]) || !TryRead(call, payload, key))
+        ResultBuilder result = key.Replace();
+        Key restored = result.Key;
+        if (RdbPayload.HasForeignType(call.Args[3]) || !TryRead(call, payload, restored))
         {
-            // What was deleted and written is taken back, as of any call that answers an error.
+            // An error reply rolls back what was written.
             return Reply.Error("ERR Bad data format"u8);
         }
 
@@ -86,8 +87,9 @@ internal static class KeyDumps
             : from + timeToLive;
         if (call.Keyspace.EndsAtOnce(deadline))
         {
-            key.Delete();
-            if (existed)
+            restored.Delete();
+            result.Publish();
+            if (before is not null)
             {
                 call.Keyspace.Notify(KeyspaceEvents.Generic, "del", key.Name);
             }
@@ -97,17 +99,19 @@ internal static class KeyDumps
 
         if (deadline != Cell.NoDeadline)
         {
-            key.SetDeadline(deadline);
+            restored.SetDeadline(deadline);
         }
 
         if (options.Frequency is { } frequency)
         {
-            call.Keyspace.SetFrequency(key, frequency);
+            call.Keyspace.SetFrequency(restored, frequency);
         }
 
-        call.Keyspace.Touch(key, options.IdleMilliseconds);
+        call.Keyspace.Touch(restored, options.IdleMilliseconds);
+        KeyType? after = restored.Type;
+        result.Publish();
         call.Keyspace.Notify(KeyspaceEvents.Generic, "restore", key.Name);
-        call.Keyspace.NotifyReplaced(key.Name, before, key.Type);
+        call.Keyspace.NotifyReplaced(key.Name, before, after);
         return Reply.Ok;
     }
 

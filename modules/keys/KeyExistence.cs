@@ -13,11 +13,6 @@ internal static class KeyExistence
         for (int i = 1; i < call.Args.Count; i++)
         {
             Key key = call.Open(call.Args[i]);
-            if (call.Keyspace.IsCostlyToDiscard(key) && call.Keyspace.TryRunInSlices())
-            {
-                return Reply.None;
-            }
-
             if (key.Discard())
             {
                 deleted++;

@@ -7,9 +7,6 @@ namespace Marekvs.Modules.Keys;
 /// <summary>SORT and SORT_RO.</summary>
 internal static class KeySorts
 {
-    /// <summary>The number of bytes that a sliced run appends at once.</summary>
-    private const int AppendedBytes = 64 * 1024;
-
     internal static Reply Sort(in CommandCall call) => Sort(call, mayStore: true);
 
     internal static Reply SortReadOnly(in CommandCall call) => Sort(call, mayStore: false);
@@ -46,14 +43,11 @@ internal static class KeySorts
         long length = key.Type is { } type ? key.Count(type) : 0;
         (long first, long last) = RangeOf(options, length);
         long count = last - first + 1;
-        if (isStored && !new WriteMeter(call.Keyspace).TryAdd(bytes: 0, records: count))
-        {
-            return Reply.None;
-        }
-
+        ResultBuilder? result = isStored ? call.Open(call.Args[options.StoreAt]).Replace() : null;
+        result?.Expect(count * Math.Max(1, options.Get.Count), bytes: 0);
         if (options.KeepsOrder && !isForced)
         {
-            return Deliver(call, options, Take(key, options.IsDescending, first, count));
+            return Deliver(call, options, result, Take(key, options.IsDescending, first, count));
         }
 
         // A reply that has most of the wanted entries takes as much memory as sorting them does.
@@ -73,11 +67,12 @@ internal static class KeySorts
             sorted.Add(entry);
         }
 
-        return Deliver(call, options, sorted.Complete().Skip((int)first));
+        return Deliver(call, options, result, sorted.Complete().Skip((int)first));
     }
 
-    private static Reply Deliver(in CommandCall call, SortOptions options, IEnumerable<SortEntry> entries) =>
-        options.StoreAt > 0 ? Store(call, options, entries) : Answer(call, options, entries);
+    private static Reply Deliver(
+        in CommandCall call, SortOptions options, ResultBuilder? result, IEnumerable<SortEntry> entries) =>
+        result is null ? Answer(call, options, entries) : Store(call, options, result, entries);
 
     /// <summary>The first and the last element that LIMIT lets through; the last lies before the first when there is none.
     /// </summary>
@@ -144,7 +139,8 @@ internal static class KeySorts
     }
 
     /// <summary>Stores the result in place of what the destination held; an empty one leaves no key.</summary>
-    private static Reply Store(in CommandCall call, SortOptions options, IEnumerable<SortEntry> entries)
+    private static Reply Store(
+        in CommandCall call, SortOptions options, ResultBuilder result, IEnumerable<SortEntry> entries)
     {
         if (call.Keyspace.Types.FirstOrDefault(type => type.Sort?.Append is not null) is not { Sort.Append: { } append } list)
         {
@@ -153,43 +149,19 @@ internal static class KeySorts
 
         Key destination = call.Open(call.Args[options.StoreAt]);
         KeyType? before = destination.Type;
-        bool isSliced = call.Keyspace.IsSliced;
-        if (isSliced)
-        {
-            destination.Delete();
-        }
-
-        var meter = new WriteMeter(call.Keyspace);
-        var values = new List<byte[]>();
-        (long count, long bytes) = (0, 0);
+        long count = 0;
         foreach (SortEntry entry in entries)
         {
-            for (int i = 0; i < Math.Max(1, options.Get.Count); i++, count++)
+            for (int i = 0; i < Math.Max(1, options.Get.Count); i++)
             {
-                values.Add(options.Get.Count == 0 ? entry.Element : options.Get[i].Read(call, entry.Element) ?? []);
-                bytes += values[^1].Length + sizeof(long);
-                if (!meter.TryAdd(values[^1].Length))
-                {
-                    return Reply.None;
-                }
-            }
-
-            if (isSliced && bytes >= AppendedBytes)
-            {
-                append(destination, values);
-                destination.RenewDot();
-                (values, bytes) = ([], 0);
+                byte[]? value = options.Get.Count == 0 ? entry.Element : options.Get[i].Read(call, entry.Element);
+                append(call.Keyspace, result, count++, value);
             }
         }
 
-        if (!isSliced)
-        {
-            destination.Delete();
-        }
-
+        result.Publish();
         if (count > 0)
         {
-            append(destination, values);
             call.Keyspace.NotifyReplaced(destination.Name, before, list);
             call.Keyspace.Notify(KeyspaceEvents.List, "sortstore", destination.Name);
         }

@@ -44,7 +44,7 @@ public sealed class KeysModule : IModule
             "generic",
             Row("COPY", -3, Write | DenyOom, Copies, KeyCopies.Copy, "6.2.0",
                 "O(N) where N is the number of elements.",
-                "Copies a key's value and time to live to another key.").Sliced(Slicing.Replacement)
+                "Copies a key's value and time to live to another key.")
                 .Routed(CommandRouting.When(KeyCopies.IsConditional)),
             Row("DEL", -2, Write, KeySpec.All.Used(RM | Delete), KeyExistence.Delete, "1.0.0",
                 "O(N) where N is the number of keys.",
@@ -56,9 +56,9 @@ public sealed class KeysModule : IModule
                 "O(N) where N is the number of keys.",
                 "Counts which of the keys exist, a repeated key each time."),
             Row("EXPIRE", -3, Write | Fast, Changes, KeyExpiry.InSeconds, "1.0.0", "O(1)",
-                "Sets a key's time to live in seconds.").Sliced(Slicing.Replacement),
+                "Sets a key's time to live in seconds."),
             Row("EXPIREAT", -3, Write | Fast, Changes, KeyExpiry.AtSeconds, "1.2.0", "O(1)",
-                "Sets the Unix second at which a key expires.").Sliced(Slicing.Replacement),
+                "Sets the Unix second at which a key expires."),
             Row("EXPIRETIME", 2, ReadOnly | Fast | NoTouch, KeySpec.One, KeyTimes.DeadlineSeconds, "7.0.0", "O(1)",
                 "Returns the Unix second at which a key expires."),
             Row("KEYS", 2, ReadOnly | Dangerous | WholeKeyspace, KeyWalks.Keys, "1.0.0",
@@ -69,9 +69,9 @@ public sealed class KeysModule : IModule
             Row("PERSIST", 2, Write | Fast, Changes, KeyExpiry.Persist, "2.2.0", "O(1)",
                 "Removes a key's time to live."),
             Row("PEXPIRE", -3, Write | Fast, Changes, KeyExpiry.InMilliseconds, "2.6.0", "O(1)",
-                "Sets a key's time to live in milliseconds.").Sliced(Slicing.Replacement),
+                "Sets a key's time to live in milliseconds."),
             Row("PEXPIREAT", -3, Write | Fast, Changes, KeyExpiry.AtMilliseconds, "2.6.0", "O(1)",
-                "Sets the Unix millisecond at which a key expires.").Sliced(Slicing.Replacement),
+                "Sets the Unix millisecond at which a key expires."),
             Row("PEXPIRETIME", 2, ReadOnly | Fast | NoTouch, KeySpec.One, KeyTimes.DeadlineMilliseconds, "7.0.0",
                 "O(1)",
                 "Returns the Unix millisecond at which a key expires."),
@@ -81,18 +81,18 @@ public sealed class KeysModule : IModule
                 "Returns a key chosen at random."),
             Row("RENAME", 3, Write, Moves, KeyCopies.Rename, "1.0.0",
                 "O(1) on a standalone node; in a cluster, O(N) where N is the number of elements.",
-                "Renames a key, replacing any key of the new name.").Sliced(Slicing.Replacement).Routed(),
+                "Renames a key, replacing any key of the new name.").Routed(),
             Row("RENAMENX", 3, Write | Fast, MovesIfAbsent, KeyCopies.RenameIfAbsent, "1.0.0",
                 "O(1) on a standalone node; in a cluster, O(N) where N is the number of elements.",
                 "Renames a key unless the new name exists.").Routed(CommandRouting.AllKeys),
             Row("RESTORE", -4, Write | DenyOom | Dangerous, KeySpec.One.Used(OW | Update), KeyDumps.Restore, "2.6.0",
                 "O(N) where N is the size of the value.",
-                "Creates a key from what DUMP returned.").Sliced(Slicing.Content),
+                "Creates a key from what DUMP returned."),
             Row("SCAN", -2, ReadOnly | WholeKeyspace, KeyWalks.Scan, "2.8.0",
                 "O(1) for each call, O(N) for iterating over all keys.",
                 "Iterates incrementally over the keys."),
             Row("SORT", -2, Write | DenyOom | MovableKeys | Dangerous, Sorts, KeySorts.Sort, "1.0.0", SortCost,
-                "Sorts a list, set or sorted set, by itself or by other keys, and returns or stores the result.").Sliced(Slicing.Replacement)
+                "Sorts a list, set or sorted set, by itself or by other keys, and returns or stores the result.")
                 .InCategories(SortedTypes),
             Row("SORT_RO", -2, ReadOnly | MovableKeys | Dangerous, SortsReadOnly, KeySorts.SortReadOnly, "7.0.0",
                 SortCost,
@@ -123,6 +123,6 @@ public sealed class KeysModule : IModule
             "server",
             Row("RESTORE-ASKING", -4, Write | DenyOom | Dangerous, KeySpec.One.Used(OW | Update), KeyDumps.Restore, "3.0.0",
                 "O(N) where N is the size of the value.",
-                "RESTORE as MIGRATE sends it from a node of a Redis Cluster.").Sliced(Slicing.Content).InCategories("keyspace"));
+                "RESTORE as MIGRATE sends it from a node of a Redis Cluster.").InCategories("keyspace"));
     }
 }

@@ -87,17 +87,11 @@ internal static class ListEdits
 
         long most = wanted is 0 or long.MinValue ? long.MaxValue : Math.Abs(wanted);
         long removed = 0;
-        var meter = WriteMeter.ForTrim(call.Keyspace);
         ElementCursor walk = ListRecord.WalkFrom(key, wanted < 0 ? ListEnd.Right : ListEnd.Left);
         while (removed < most && walk.MoveNext())
         {
             if (ListRecord.ValueAt(walk).SequenceEqual(call.Args[3]))
             {
-                if (removed > 0 && !meter.TryAdd(call.Args[3].Length))
-                {
-                    return Reply.None;
-                }
-
                 key.RemoveAt(ListRecord.Kind, walk);
                 removed++;
             }
@@ -106,10 +100,6 @@ internal static class ListEdits
         if (removed > 0)
         {
             ListPops.NotifyTaken(call, key, "lrem");
-            if (call.Keyspace.IsSliced && removed == key.Count(ListRecord.Type))
-            {
-                call.Keyspace.Notify(KeyspaceEvents.Generic, "del", key.Name);
-            }
         }
 
         return Reply.Integer(removed);

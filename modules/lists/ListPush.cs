@@ -24,6 +24,22 @@ internal struct ListPush(ListEnd end)
         Put(key, position, value);
     }
 
+    /// <summary>Adds a value at the right end of a new list, at the position that a push would give it.</summary>
+    internal static void Append(KeyspaceCall call, ResultBuilder result, long index, ReadOnlySpan<byte> value)
+    {
+        if (index > 0 && (ushort)index == 0)
+        {
+            call.RenewDot();
+        }
+
+        Span<byte> position = stackalloc byte[ListPosition.RootBytes];
+        ListPosition.WritePushed(position, ListEnd.Right, call.Dot, (ushort)index);
+        int length = value.Length + 1;
+        Span<byte> payload = length <= ValueBytesOnStack ? stackalloc byte[ValueBytesOnStack] : new byte[length];
+        ListValue.WritePushed(payload, value);
+        result.Put(ListRecord.Kind, position, payload[..length]);
+    }
+
     /// <summary>Puts a new element at a position made of the call's dot.</summary>
     internal static void Put(Key key, ReadOnlySpan<byte> position, ReadOnlySpan<byte> value)
     {

@@ -19,7 +19,6 @@ internal static class ListRecord
     {
         IsAmendment = ListValue.IsAmendment,
         Copy = Copy,
-        IsMovable = true,
         IsQueued = true,
         IsRanked = true,
         Test = static (position, payload) => ListPosition.IsPosition(position) && ListValue.IsValue(payload),
@@ -27,9 +26,8 @@ internal static class ListRecord
 
     internal static readonly KeyType Type = new("list", order: 5, isSingle: false, ListDump.EncodingOf, Kind)
     {
-        Staging = Staging.Anywhere,
         Events = KeyspaceEvents.List,
-        Sort = new SortForm(Kind, ValueAt, isOrdered: true) { Append = Append },
+        Sort = new SortForm(Kind, ValueAt, isOrdered: true) { Append = ListPush.Append },
         Propagate = ListPropagation.Write,
         Rdb = new RdbForm(
             ListDump.Write,
@@ -48,13 +46,4 @@ internal static class ListRecord
 
     private static void Copy(Key source, ReadOnlySpan<byte> position, ReadOnlySpan<byte> payload, Key destination) =>
         destination.Put(Kind, position, ListValue.Copy(destination.Dot, payload));
-
-    private static void Append(Key key, IReadOnlyList<byte[]> values)
-    {
-        var push = new ListPush(ListEnd.Right);
-        foreach (byte[] value in values)
-        {
-            push.Add(key, value);
-        }
-    }
 }

@@ -82,7 +82,7 @@ public sealed class ListsModule : IModule
                 "Replaces the element at an index."),
             Row("LTRIM", 4, Write, KeySpec.One.Used(RW | Delete), ListEdits.Trim, "1.0.0",
                 "O(N) where N is the number of elements removed.",
-                "Removes all elements but those between two indexes.").Sliced(Slicing.Ranges),
+                "Removes all elements but those between two indexes."),
             Row("RPOP", -2, Write | Fast, Takes, ListPops.Right, "1.0.0", EachTaken,
                 "Pops elements from the tail of a list.").Routed(),
             Row("RPOPLPUSH", 3, Write | DenyOom, Moves, ListMoves.MoveRightToLeft, "1.2.0", "O(1)",

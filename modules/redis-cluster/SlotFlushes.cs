@@ -117,7 +117,7 @@ internal sealed class SlotFlushes(IClusterTopology cluster, IKeyspaceCalls calls
         for (int i = 0; isDone && i < keys.Count; i++)
         {
             keyspace.Database = keys[i].Database;
-            isDone = SlotSweep.TryDelete(keyspace, keys[i].Name, maySweep: waiting is not null);
+            SlotSweep.Delete(keyspace, keys[i].Name);
         }
 
         keyspace.Database = selected;

@@ -12,27 +12,14 @@ internal sealed class SlotSweep(IKeyspaceCalls keyspace, SlotSet slots, IClientS
     /// <summary>The memory that deleting a key takes until the commit.</summary>
     public const int BytesPerKey = 1024;
 
-    private static readonly CommandSpec DeleteOne = new CommandSpec("SFLUSH", 2, CommandFlags.Write, KeySpec.One, static (in call) =>
-    {
-        Delete(call.Keyspace, call.Open(call.Args[1]));
-        return Reply.Ok;
-    }).Sliced(Slicing.Replacement);
-
-    // Keys that the last batch has left to a command of their own, which can run in slices.
-    private readonly Queue<byte[]> _costly = [];
     private ulong _cursor;
 
-    /// <returns>False if the key has too many counters for this call, and may be left to a sweep.</returns>
-    public static bool TryDelete(KeyspaceCall call, byte[] name, bool maySweep = true)
+    public static void Delete(KeyspaceCall call, byte[] name)
     {
-        Key key = call.Open(name);
-        if (maySweep && call.IsCostlyToDiscard(key))
+        if (call.Open(name).Delete())
         {
-            return false;
+            call.Notify(KeyspaceEvents.Generic, "del", name);
         }
-
-        Delete(call, key);
-        return true;
     }
 
     /// <returns>An error reply, or null when all keys are deleted.</returns>
@@ -42,13 +29,12 @@ internal sealed class SlotSweep(IKeyspaceCalls keyspace, SlotSet slots, IClientS
         ICallSequence calls = keyspace.Begin(database: 0);
         try
         {
-            for (int i = 0; i < databases.Length; i += _cursor == 0 && _costly.Count == 0 ? 1 : 0)
+            for (int i = 0; i < databases.Length; i += _cursor == 0 ? 1 : 0)
             {
                 await Task.Yield();
                 calls.Database = databases[i];
                 byte[] reply = stop.IsCancellationRequested
                     ? CommandErrors.AsReply("ERR the node is stopping; only some of the keys were deleted"u8)
-                    : _costly.TryDequeue(out byte[]? name) ? await calls.RunAsync(DeleteOne, "SFLUSH"u8.ToArray(), name)
                     : await calls.RunAsync(step, "SFLUSH"u8.ToArray());
                 if (reply is [(byte)'-', ..])
                 {
@@ -68,14 +54,6 @@ internal sealed class SlotSweep(IKeyspaceCalls keyspace, SlotSet slots, IClientS
         }
     }
 
-    private static void Delete(KeyspaceCall call, Key key)
-    {
-        if (key.Delete())
-        {
-            call.Notify(KeyspaceEvents.Generic, "del", key.Name);
-        }
-    }
-
     private Reply DeleteBatch(in CommandCall call)
     {
         KeyspaceCall keys = call.Keyspace;
@@ -87,12 +65,8 @@ internal sealed class SlotSweep(IKeyspaceCalls keyspace, SlotSet slots, IClientS
                 names.Add(name.ToArray());
             }
         });
-        names.RemoveAll(name => TryDelete(keys, name));
-        keys.AfterCommit(() =>
-        {
-            _cursor = next;
-            names.ForEach(_costly.Enqueue);
-        });
+        names.ForEach(name => Delete(keys, name));
+        keys.AfterCommit(() => _cursor = next);
         return Reply.Ok;
     }
 }

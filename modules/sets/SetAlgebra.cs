@@ -123,12 +123,19 @@ internal static class SetAlgebra
 
         Key destination = call.Open(call.Args[1]);
         KeyType? before = destination.Type;
-        long? stored = call.Keyspace.IsSliced ? WriteSliced(destination, () => combine(operands, sets)) : Write(call, destination, combine(operands, sets));
-        if (stored is not long count)
+        ResultBuilder result = destination.Replace();
+        if (combine == Union)
         {
-            return Reply.None;
+            result.Expect(sets.Max(static set => set.Count), bytes: 0);
         }
 
+        long count = 0;
+        for (ElementCursor walk = combine(operands, sets); walk.MoveNext(); count++)
+        {
+            result.Put(SetRecord.Kind, walk.Element, default);
+        }
+
+        result.Publish();
         if (count > 0)
         {
             call.Keyspace.NotifyReplaced(destination.Name, before, SetRecord.Type);
@@ -140,43 +147,6 @@ internal static class SetAlgebra
         }
 
         return Reply.Integer(count);
-    }
-
-    /// <summary>Gathers the result first, because the destination may be a source.</summary>
-    /// <returns>The number of members, or null if the command has to run in slices.</returns>
-    private static long? Write(in CommandCall call, Key destination, ElementCursor walk)
-    {
-        var meter = new WriteMeter(call.Keyspace);
-        var result = new MemberBuffer();
-        while (walk.MoveNext())
-        {
-            ReadOnlySpan<byte> member = walk.Element;
-            result.Add(member);
-            if (!meter.TryAdd(member.Length))
-            {
-                return null;
-            }
-        }
-
-        destination.Delete();
-        foreach (ReadOnlySpan<byte> member in result)
-        {
-            destination.Put(SetRecord.Kind, member, default);
-        }
-
-        return result.Count;
-    }
-
-    private static long WriteSliced(Key destination, Func<ElementCursor> combine)
-    {
-        destination.Delete();
-        long count = 0;
-        for (ElementCursor walk = combine(); walk.MoveNext(); count++)
-        {
-            destination.Put(SetRecord.Kind, walk.Element, default);
-        }
-
-        return count;
     }
 
     private static MemberBuffer Gather(ElementCursor walk)

@@ -32,7 +32,6 @@ internal static class SetRecord
 
     internal static readonly KeyType Type = new("set", order: 4, isSingle: false, EncodingOf, Kind)
     {
-        Staging = Staging.Anywhere,
         Events = KeyspaceEvents.Set,
         Sort = new SortForm(Kind, static walk => walk.Element, isOrdered: false),
         Propagate = SetPropagation.Write,

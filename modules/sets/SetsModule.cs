@@ -39,7 +39,7 @@ public sealed class SetsModule : IModule
             Row("SDIFF", -2, ReadOnly, KeySpec.All, SetAlgebra.Difference, "1.0.0", EveryMember,
                 "Returns the members of the first set that no other set has.", AnyOrder),
             Row("SDIFFSTORE", -3, Write | DenyOom, Stores, SetAlgebra.StoreDifference, "1.0.0", EveryMember,
-                "Stores the members of the first set that no other set has.").Sliced(Slicing.Replacement),
+                "Stores the members of the first set that no other set has."),
             Row("SINTER", -2, ReadOnly, KeySpec.All, SetAlgebra.Intersect, "1.0.0", Intersection,
                 "Returns the members that all sets have.", AnyOrder),
             Row("SDIFFCARD", -3, ReadOnly | MovableKeys, KeySpec.Counted(1), SetAlgebra.CountDifference, "8.10.0",
@@ -53,7 +53,7 @@ public sealed class SetsModule : IModule
                 "Counts the members that all sets have."),
             Row("SINTERSTORE", -3, Write | DenyOom, KeySpec.All.Used(RW | Update, RO | Access),
                 SetAlgebra.StoreIntersection, "1.0.0", Intersection,
-                "Stores the members that all sets have.").Sliced(Slicing.Replacement),
+                "Stores the members that all sets have."),
             Row("SISMEMBER", 3, ReadOnly | Fast, KeySpec.One.Used(RO), SetMembers.Contains, "1.0.0", "O(1)",
                 "Checks whether a set has a member."),
             Row("SMEMBERS", 2, ReadOnly, KeySpec.One, SetMembers.All, "1.0.0",
@@ -71,13 +71,13 @@ public sealed class SetsModule : IModule
                 "O(N) where N is the number of members returned.",
                 "Returns members of a set chosen at random.", AnyOutput),
             Row("SREM", -3, Write | Fast, KeySpec.One.Used(RW | Delete), SetMembers.Remove, "1.0.0", EachMember,
-                "Removes members of a set; deletes the key once empty.").Sliced(Slicing.Elements).Routed(),
+                "Removes members of a set; deletes the key once empty.").Routed(),
             Row("SSCAN", -3, ReadOnly, KeySpec.One, SetMembers.Scan, "2.8.0",
                 "O(1) for each call, O(N) for iterating over all members.",
                 "Iterates incrementally over the members of a set.", AnyOutput),
             Row("SUNION", -2, ReadOnly, KeySpec.All, SetAlgebra.Unite, "1.0.0", EveryMember,
                 "Returns the members that any of the sets has.", AnyOrder),
             Row("SUNIONSTORE", -3, Write | DenyOom, Stores, SetAlgebra.StoreUnion, "1.0.0", EveryMember,
-                "Stores the members that any of the sets has.").Sliced(Slicing.Replacement));
+                "Stores the members that any of the sets has."));
     }
 }

@@ -28,12 +28,7 @@ internal static class ClaimCommands
             return error;
         }
 
-        if (PendingNames.TryDefer(call.Keyspace, options.Ids, group!.Name.Length + call.Args[3].Length))
-        {
-            return Reply.None;
-        }
-
-        if (options.LastId > group.LastId)
+        if (options.LastId > group!.LastId)
         {
             // As XGROUP SETID does: a cursor would pass the entries of one origin only.
             StreamGroup.Set(stream.Key, group.Name, options.LastId, group.EntriesRead);
@@ -206,7 +201,7 @@ internal static class ClaimCommands
         // An entry that is forced to be pending counts as delivered once before.
         PendingEntry before = PendingEntry.Find(stream.Key, name) ?? new PendingEntry(call.Now, 1);
         ulong after = deliveries is { } set ? (ulong)set : justId ? before.Deliveries : before.NextDeliveries;
-        new PendingEntry(deliveredAt, after).Save(stream.Key, name, consumer.Name, mayCreate: forces);
+        new PendingEntry(deliveredAt, after).Save(stream.Key, name, consumer.Name);
         return true;
     }
 
@@ -228,7 +223,7 @@ internal static class ClaimCommands
         out StreamId next)
     {
         List<byte[]> found = [];
-        long looks = count * LooksPerEntry;
+        (long looks, long bytes) = (count * LooksPerEntry, 0);
         next = StreamId.Zero;
         ElementCursor walk = group.ScanPending(stream.Key, start);
         while (walk.MoveNext() && group.IsPending(walk))
@@ -244,8 +239,8 @@ internal static class ClaimCommands
             if (!exists || PendingEntry.Decode(walk.Value.Payload).IsIdleFor(minIdle, call.Now))
             {
                 found.Add(walk.Element.ToArray());
-                int consumerBytes = Math.Max(call.Args[3].Length, PendingEntry.ConsumerIn(walk.Value.Payload).Length);
-                count = Math.Min(count, PendingNames.RecordsMax(call.Keyspace, group.Name.Length + consumerBytes));
+                bytes += walk.Element.Length;
+                call.Keyspace.ExpectWrites(found.Count, bytes);
             }
         }
 

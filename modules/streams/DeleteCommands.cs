@@ -43,22 +43,11 @@ internal static class DeleteCommands
             return StreamErrors.InvalidId;
         }
 
-        if (PendingNames.TryDefer(call.Keyspace, ids.Length, group?.Name.Length ?? 0))
-        {
-            return Reply.None;
-        }
-
         var references = new EntryReferences(call.Keyspace, stream.Key, options.Policy ?? ReferencePolicy.Keep);
         long before = stream.Length;
-        var meter = new WriteMeter(call.Keyspace);
-        Predicate<int> tryAdd = bytes => meter.TryAdd(bytes);
         foreach (StreamId id in ids)
         {
-            call.Writer.Integer(Remove(call, stream, group, references, id, tryAdd));
-            if (meter.IsDeferred)
-            {
-                return Reply.None;
-            }
+            call.Writer.Integer(Remove(call, stream, group, references, id));
         }
 
         if (stream.Length < before)
@@ -70,7 +59,7 @@ internal static class DeleteCommands
     }
 
     private static long Remove(
-        in CommandCall call, StreamKey stream, StreamGroup? acknowledging, EntryReferences references, StreamId id, Predicate<int> tryAdd)
+        in CommandCall call, StreamKey stream, StreamGroup? acknowledging, EntryReferences references, StreamId id)
     {
         if (acknowledging?.Acknowledge(call.Keyspace, stream.Key, id) == false)
         {
@@ -82,7 +71,7 @@ internal static class DeleteCommands
             return StillNeeded;
         }
 
-        references.Drop(id, tryAdd);
+        references.Drop(id);
         return stream.Remove([id]) > 0 || acknowledging is not null ? Deleted : NoEntry;
     }
 

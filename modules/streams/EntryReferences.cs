@@ -128,32 +128,40 @@ internal readonly ref struct EntryReferences
         return isHeld;
     }
 
+    /// <summary>Of entries in the order of their IDs, finds those that have references to drop.</summary>
+    internal void FindReferenced(List<VisitedEntry> entries, List<VisitedEntry> found)
+    {
+        HashSet<StreamId>? pending = null;
+        foreach (StreamGroup group in _cleared)
+        {
+            foreach ((_, StreamId id) in group.PendingAmong(_key, entries))
+            {
+                (pending ??= []).Add(id);
+            }
+        }
+
+        if (pending is not null)
+        {
+            found.AddRange(entries.Where(entry => pending.Contains(entry.Id)));
+        }
+    }
+
     /// <summary>An entry goes.</summary>
-    /// <param name="id">Its ID.</param>
-    /// <param name="tryAdd">Counts the bytes of each reference that is removed, and may stop the removal.</param>
-    internal void Drop(StreamId id, Predicate<int> tryAdd)
+    internal void Drop(StreamId id)
     {
         foreach (StreamGroup group in _cleared)
         {
-            if (group.Acknowledge(_call, _key, id) && !tryAdd(group.Name.Length))
-            {
-                return;
-            }
+            group.Acknowledge(_call, _key, id);
         }
     }
 
     /// <summary>The same for entries in the order of their IDs.</summary>
-    internal void Drop(List<VisitedEntry> entries, Predicate<int> tryAdd)
+    internal void Drop(List<VisitedEntry> entries)
     {
         foreach (StreamGroup group in _cleared)
         {
             foreach ((uint origin, StreamId id) in group.PendingAmong(_key, entries))
             {
-                if (!tryAdd(group.Name.Length))
-                {
-                    return;
-                }
-
                 group.Acknowledge(_call, _key, StreamRecords.PendingName(group.Prefix, id, origin));
             }
         }

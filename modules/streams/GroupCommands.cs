@@ -79,11 +79,6 @@ internal static class GroupCommands
             return Reply.Integer(0);
         }
 
-        if (!WriteMeter.ForTrim(call.Keyspace).TryAdd(bytes: 0, group.PendingCount(stream.Key) + group.ConsumerCount(stream.Key)))
-        {
-            return Reply.None;
-        }
-
         group.Destroy(stream.Key);
         return Done(call, stream, "xgroup-destroy", Reply.Integer(1));
     }
@@ -112,8 +107,7 @@ internal static class GroupCommands
         }
 
         return StreamConsumer.Find(stream.Key, group!, call.Args[4]) is not { } consumer ? Reply.Integer(0)
-            : !WriteMeter.ForTrim(call.Keyspace).TryAdd(bytes: 0, consumer.PendingCount(stream.Key)) ? Reply.None
-            : Done(call, stream, "xgroup-delconsumer", Reply.Integer(consumer.Delete(stream.Key, call.Keyspace.IsSliced)));
+            : Done(call, stream, "xgroup-delconsumer", Reply.Integer(consumer.Delete(stream.Key)));
     }
 
     private static Reply Done(in CommandCall call, StreamKey stream, string eventName, Reply reply)

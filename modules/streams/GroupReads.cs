@@ -45,13 +45,6 @@ internal static class GroupReads
             return answer.Complete();
         }
 
-        if (call.Keyspace.IsSliced)
-        {
-            // Another consumer has taken the entries first, and only an ordinary call can wait.
-            call.Keyspace.RunAgainAfterSlices();
-            return Reply.NilArray;
-        }
-
         call.Keyspace.AwaitCondition(new EntriesFor(Encoding.Latin1.GetString(call.Args[options.Group]), options.MinIdle));
         return Reply.WaitForKeys(options.Timeout, StreamRecords.Type, orAnother: true);
     }
@@ -113,7 +106,6 @@ internal static class GroupReads
                 }
 
                 given.Add((walk.Origin, walk.Id));
-                answer.CountNames(call, options.NoAcknowledge ? 0 : group.Name.Length + consumer.Name.Length);
                 if (!group.TryCount(head, walk.Id))
                 {
                     group.Count(lag ??= StreamLag.Of(stream), walk.Id);
@@ -154,11 +146,10 @@ internal static class GroupReads
                 break;
             }
 
-            answer.CountNames(call, group.Name.Length + consumer.Name.Length);
             byte[] name = StreamRecords.PendingName(group.Prefix, id, origin);
             if (exists && PendingEntry.Find(stream.Key, name) is { } before)
             {
-                stream.Key.Update(
+                stream.Key.Put(
                     StreamRecords.Pending, name, new PendingEntry(call.Now, before.NextDeliveries).ToPayload(consumer.Name));
             }
         }

@@ -35,17 +35,10 @@ internal readonly ref struct GroupSequence
 
     public Enumerator GetEnumerator() => new(this);
 
-    /// <remarks>In a sliced run, a peer may destroy a group that the walk has listed.</remarks>
-    private StreamGroup? After(StreamGroup previous)
-    {
-        StreamGroup? next = null;
-        for (ElementCursor? walk = _hasMore ? _key.Scan(StreamRecords.Group, [.. previous.Name, 0]) : null; next is null && walk?.MoveNext() == true;)
-        {
-            next = StreamGroup.Find(_key, walk.Element.ToArray());
-        }
-
-        return next;
-    }
+    private StreamGroup? After(StreamGroup previous) =>
+        _hasMore && _key.Scan(StreamRecords.Group, [.. previous.Name, 0]) is var walk && walk.MoveNext()
+            ? StreamGroup.Find(_key, walk.Element.ToArray())
+            : null;
 
     internal ref struct Enumerator(GroupSequence groups)
     {

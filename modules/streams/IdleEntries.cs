@@ -19,14 +19,13 @@ internal static class IdleEntries
             if (stream.TryGet(next.Origin, next.Id, out ElementValue entry) &&
                 answer.TryAdd(next.Id, entry.Payload, (next.Pending.Idle(call.Now), (long)next.Pending.Deliveries)))
             {
-                stream.Key.Update(
+                stream.Key.Put(
                     StreamRecords.Pending,
                     StreamRecords.PendingName(group.Prefix, next.Id, next.Origin),
                     new PendingEntry(call.Now, next.Pending.NextDeliveries).ToPayload(consumer.Name));
 
                 // Stamps keep the order of deliveries within one millisecond.
                 stream.Key.RenewDot();
-                answer.CountNames(call, group.Name.Length + Math.Max(consumer.Name.Length, next.OwnerBytes));
             }
         }
     }
@@ -48,8 +47,7 @@ internal static class IdleEntries
             }
 
             var candidate = new Candidate(
-                pending, value.Dot.Stamp.Value, StreamRecords.PendingId(walk.Element), StreamRecords.PendingOrigin(walk.Element),
-                PendingEntry.ConsumerIn(value.Payload).Length);
+                pending, value.Dot.Stamp.Value, StreamRecords.PendingId(walk.Element), StreamRecords.PendingOrigin(walk.Element));
             idle.Enqueue(candidate, candidate);
             if ((idle.Count - SpareCandidates) / 2 > wanted)
             {
@@ -76,7 +74,7 @@ internal static class IdleEntries
         idle.EnqueueRange(kept);
     }
 
-    private readonly record struct Candidate(PendingEntry Pending, ulong Stamp, StreamId Id, uint Origin, int OwnerBytes) : IComparable<Candidate>
+    private readonly record struct Candidate(PendingEntry Pending, ulong Stamp, StreamId Id, uint Origin) : IComparable<Candidate>
     {
         public int CompareTo(Candidate other) =>
             (Pending.DeliveredAt, Stamp, Id).CompareTo((other.Pending.DeliveredAt, other.Stamp, other.Id));

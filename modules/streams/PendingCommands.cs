@@ -24,11 +24,6 @@ internal static class PendingCommands
             return StreamErrors.InvalidId;
         }
 
-        if (PendingNames.TryDefer(call.Keyspace, ids.Length, group.Name.Length))
-        {
-            return Reply.None;
-        }
-
         long acknowledged = 0;
         foreach (StreamId id in ids)
         {

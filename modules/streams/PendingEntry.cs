@@ -33,24 +33,14 @@ internal readonly record struct PendingEntry(long DeliveredAt, ulong Deliveries)
     internal static PendingEntry Released(Stamp at, ulong deliveries) => new(ReleaseBase + (long)at.Value, deliveries);
 
     /// <summary>Writes an entry as released, after all that were before.</summary>
-    internal static void Release(Key key, byte[] name, ulong deliveries, bool mayCreate)
+    internal static void Release(Key key, byte[] name, ulong deliveries)
     {
         key.RenewDot();
-        Released(key.Dot.Stamp, deliveries).Save(key, name, consumer: default, mayCreate);
+        Released(key.Dot.Stamp, deliveries).Save(key, name, consumer: default);
     }
 
-    /// <summary>Unless it may be created, an entry that another node acknowledges meanwhile stays acknowledged.</summary>
-    internal void Save(Key key, byte[] name, ReadOnlySpan<byte> consumer, bool mayCreate)
-    {
-        if (mayCreate)
-        {
-            key.Put(StreamRecords.Pending, name, ToPayload(consumer));
-        }
-        else
-        {
-            key.Update(StreamRecords.Pending, name, ToPayload(consumer));
-        }
-    }
+    internal void Save(Key key, byte[] name, ReadOnlySpan<byte> consumer) =>
+        key.Put(StreamRecords.Pending, name, ToPayload(consumer));
 
     internal static PendingEntry? Find(Key key, byte[] name) =>
         key.TryGet(StreamRecords.Pending, name, out ElementValue value) ? Decode(value.Payload) : null;

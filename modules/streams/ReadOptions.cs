@@ -38,17 +38,6 @@ internal struct ReadOptions
 
     internal int Streams { get; private set; }
 
-    internal readonly bool RepeatsKey(CommandArgs args)
-    {
-        var keys = new HashSet<byte[]>(BytesComparer.Instance);
-        for (int i = 0; i < Streams; i++)
-        {
-            keys.Add(args[FirstKey + i].ToArray());
-        }
-
-        return keys.Count < Streams;
-    }
-
     /// <summary>Finds the keys, for the rows.</summary>
     internal static bool TryFindKeys(CommandArgs args, List<int> keys)
     {

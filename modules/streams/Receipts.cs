@@ -17,18 +17,14 @@ internal readonly ref struct Receipts(Key key, IdempotencyDefaults defaults)
     internal StreamId? Find(byte[] name) =>
         _key.TryGet(StreamRecords.Receipt, name, out ElementValue value) ? StreamId.FromBytes(value.Payload) : null;
 
-    /// <param name="name">The receipt.</param>
-    /// <param name="id">Its entry.</param>
-    /// <param name="isSliced">Whether counts lack the new receipt.</param>
-    internal void Add(byte[] name, StreamId id, bool isSliced = false)
+    internal void Add(byte[] name, StreamId id)
     {
         ProducerWindow window = Window;
         _key.Put(StreamRecords.Receipt, name, id.ToBytes(), new PutOptions(window.DeadlineOf(id)));
         (window with { Added = window.Added + 1 }).Save(_key);
-        long kept = window.IdsMax - (isSliced ? 1 : 0);
-        if (_key.CountOf(StreamRecords.Receipt) > kept)
+        if (_key.CountOf(StreamRecords.Receipt) > window.IdsMax)
         {
-            ForgetOldest(StreamRecords.ProducerPrefix(StreamRecords.ProducerIn(name)), kept);
+            ForgetOldest(StreamRecords.ProducerPrefix(StreamRecords.ProducerIn(name)), window.IdsMax);
         }
     }
 
@@ -43,10 +39,9 @@ internal readonly ref struct Receipts(Key key, IdempotencyDefaults defaults)
     {
         ProducerWindow before = Window;
         ProducerWindow after = before with { Seconds = seconds ?? before.Seconds, IdsMax = idsMax ?? before.IdsMax };
-        var meter = new WriteMeter(_key.Call);
-        for (ElementCursor? walk = after == before ? null : _key.Scan(StreamRecords.Receipt); walk?.MoveNext() == true && meter.TryAdd(walk.Element.Length);)
+        if (after != before)
         {
-            _key.RemoveAt(StreamRecords.Receipt, walk);
+            StreamRecords.RemoveWith(_key, StreamRecords.Receipt, prefix: default);
         }
 
         (after with { Generation = _key.Dot.Stamp.Value }).Save(_key);

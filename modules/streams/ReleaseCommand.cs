@@ -19,15 +19,10 @@ internal static class ReleaseCommand
             return StreamErrors.InvalidId;
         }
 
-        if (PendingNames.TryDefer(call.Keyspace, ids.Length, group!.Name.Length))
-        {
-            return Reply.None;
-        }
-
         long released = 0;
         foreach (StreamId id in ids)
         {
-            List<byte[]> names = group.PendingWith(stream.Key, id);
+            List<byte[]> names = group!.PendingWith(stream.Key, id);
             if (names.Count == 0 && options.Forces)
             {
                 names = group.PendingNamesOf(stream.Key, id);
@@ -36,7 +31,7 @@ internal static class ReleaseCommand
             foreach (byte[] name in names)
             {
                 PendingEntry? pending = PendingEntry.Find(stream.Key, name);
-                PendingEntry.Release(stream.Key, name, options.DeliveriesAfter(pending?.Deliveries ?? 0), mayCreate: options.Forces && pending is null);
+                PendingEntry.Release(stream.Key, name, options.DeliveriesAfter(pending?.Deliveries ?? 0));
             }
 
             released += names.Count > 0 ? 1 : 0;

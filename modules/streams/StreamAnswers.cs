@@ -15,7 +15,6 @@ internal sealed class StreamAnswers(RespWriter writer, ReadOptions options)
     private long _entries;
     private long _left = options.TotalMax ?? long.MaxValue;
     private bool _hasEntry;
-    private long _nameCost;
 
     /// <summary>Streams that are part of it.</summary>
     internal int Count { get; private set; }
@@ -76,17 +75,6 @@ internal sealed class StreamAnswers(RespWriter writer, ReadOptions options)
         _entries++;
         _left--;
         return true;
-    }
-
-    /// <summary>Counts the <see cref="PendingNames"/> of a delivery. If they move the command into slices, this run takes no more entries.</summary>
-    internal void CountNames(in CommandCall call, long nameBytes)
-    {
-        _nameCost += PendingNames.CostOf(nameBytes);
-        if (_nameCost > 0 && _nameCost > call.Keyspace.WorkingBytes)
-        {
-            // A sliced run does not read its own writes, and would deliver a repeated stream twice.
-            (_nameCost, _left) = (long.MinValue, !options.RepeatsKey(call.Args) && call.Keyspace.TryRunInSlices() ? 0 : _left);
-        }
     }
 
     /// <summary>Ends the part of a stream.</summary>

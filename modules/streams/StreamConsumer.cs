@@ -136,30 +136,21 @@ internal sealed class StreamConsumer
 
     /// <summary>Removes the consumer and what is pending with it.</summary>
     /// <returns>How many entries were pending.</returns>
-    internal long Delete(Key key, bool isSliced)
+    internal long Delete(Key key)
     {
-        // Only a sliced run may write while it walks.
-        List<byte[]> names = [];
-        long count = 0;
-        for (ElementCursor walk = ScanPending(key, StreamId.Zero); TryNextPending(key, walk, StreamId.Max, out var next); count++)
+        List<(StreamId Id, uint Origin)> pending = [];
+        for (ElementCursor walk = ScanPending(key, StreamId.Zero); TryNextPending(key, walk, StreamId.Max, out var next);)
         {
-            byte[] name = StreamRecords.PendingName(_groupPrefix, next.Id, next.Origin);
-            if (isSliced)
-            {
-                key.Remove(StreamRecords.Pending, name);
-            }
-            else
-            {
-                names.Add(name);
-            }
+            pending.Add(next);
+            key.Call.ExpectWrites(pending.Count, bytes: 0);
         }
 
-        foreach (byte[] name in names)
+        foreach ((StreamId id, uint origin) in pending)
         {
-            key.Remove(StreamRecords.Pending, name);
+            key.Remove(StreamRecords.Pending, StreamRecords.PendingName(_groupPrefix, id, origin));
         }
 
         key.Remove(StreamRecords.Consumer, _recordName);
-        return count;
+        return pending.Count;
     }
 }

@@ -130,7 +130,7 @@ internal static class StreamDumpReader
         {
             StreamId id = ReadRawId(ref reader);
             Check(pending.Remove(id, out PendingEntry entry), "a released entry is not pending, or has a consumer");
-            PendingEntry.Release(key, StreamRecords.PendingName(group.Prefix, id, RestoredOrigin), entry.Deliveries, mayCreate: true);
+            PendingEntry.Release(key, StreamRecords.PendingName(group.Prefix, id, RestoredOrigin), entry.Deliveries);
         }
 
         Check(pending.Count == 0, "an entry is pending with no consumer");

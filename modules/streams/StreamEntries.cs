@@ -48,29 +48,14 @@ internal static class StreamEntries
             return TooSmall;
         }
 
-        // The sliced run cannot append in two cases: in a cluster, readers could pass a generated ID before the slices are applied, and
-        // a range is found by ranks that lack the new entry. It only trims then, and the command runs again.
-        if (call.Keyspace.IsSliced && !(options.Trim.ConcernsGroups && (call.Keyspace.IsAlone || options.Id.HasMilliseconds)))
-        {
-            NotifyTrim(call, stream, stream.Trim(options.Trim.BeforeAppend));
-            call.Keyspace.RunAgainAfterSlices();
-            return Reply.None;
-        }
-
         stream.Append(id, EntryFields.From(call.Args, options.FirstField));
         if (receipt is not null)
         {
-            receipts.Add(receipt, id, call.Keyspace.IsSliced);
+            receipts.Add(receipt, id);
         }
 
         call.Keyspace.Notify(KeyspaceEvents.Stream, "xadd", stream.Key.Name);
-
-        // A second approximate trim would exceed its LIMIT.
-        if (!(call.Keyspace.HasRunInSlices && options.Trim.IsApproximate))
-        {
-            NotifyTrim(call, stream, stream.Trim(options.Trim, unseen: call.Keyspace.IsSliced ? id : null));
-        }
-
+        NotifyTrim(call, stream, stream.Trim(options.Trim));
         EntryFields.Answer(call.Writer, id);
         return Reply.Written;
     }

@@ -99,14 +99,8 @@ internal sealed class StreamGroup
     /// <summary>Lets no group of a stream have read more than was ever added, once that is set to less.</summary>
     internal static void LowerCounts(Key key, long added)
     {
-        var meter = new WriteMeter(key.Call);
         foreach (StreamGroup group in new GroupSequence(key))
         {
-            if (group.EntriesRead > added && !meter.TryAdd(group.Name.Length))
-            {
-                return;
-            }
-
             if (group.EntriesRead > added && !group.Progress.TrySetRead(key, added))
             {
                 Set(key, group.Name, group.LastId, added);

@@ -134,16 +134,14 @@ internal readonly ref struct StreamKey
     }
 
     /// <summary>Removes the oldest entries as a trim asks.</summary>
-    /// <param name="trim">The options.</param>
-    /// <param name="unseen">The entry that a sliced run has appended, and that its reads do not see.</param>
-    /// <returns>How many went; 0 if the command is deferred to run in slices.</returns>
-    internal long Trim(in TrimOptions trim, StreamId? unseen = null)
+    /// <returns>How many went.</returns>
+    internal long Trim(in TrimOptions trim)
     {
-        long length = Length + (unseen is null ? 0 : 1);
+        long length = Length;
         long excess = trim.Strategy switch
         {
             TrimStrategy.MaxLength => length - trim.MaxLength,
-            TrimStrategy.MinId when Exists => OldestEntries.CountBelow(Key, trim.MinId) + (unseen < trim.MinId ? 1 : 0),
+            TrimStrategy.MinId when Exists => OldestEntries.CountBelow(Key, trim.MinId),
             _ => 0,
         };
         long count = trim.Allowed(excess, length);
@@ -153,8 +151,8 @@ internal readonly ref struct StreamKey
         }
 
         StreamHead head = Head;
-        StreamId last = unseen ?? LastIdOf(head);
-        long removed = !trim.ConcernsGroups && OldestEntries.TryRemove(Key, count) ? count : new EntryTrim(Key, trim, unseen).Remove(count);
+        StreamId last = LastIdOf(head);
+        long removed = !trim.ConcernsGroups && OldestEntries.TryRemove(Key, count) ? count : new EntryTrim(Key, trim).Remove(count);
         if (removed > 0)
         {
             SetHead(head with { LastId = last, Removed = head.Removed + removed });

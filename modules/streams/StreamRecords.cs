@@ -45,7 +45,6 @@ internal static class StreamRecords
     internal static readonly RecordKind Head = new((byte)'X', "stream", StreamHead.Merge)
     {
         Copy = StreamCopies.Head,
-        IsRenewed = true,
         Test = static (name, payload) => name.IsEmpty && StreamHead.Decode(payload) is var _,
     };
 
@@ -58,14 +57,12 @@ internal static class StreamRecords
     internal static readonly RecordKind Group = new((byte)'g', "stream group")
     {
         Copy = StreamCopies.Group,
-        IsMovable = true,
         Test = static (_, payload) => payload.Length == GroupBeginning.Bytes,
     };
 
     internal static readonly RecordKind Cursor = new((byte)'c', "stream group cursor", StreamCursor.Merge)
     {
         Copy = StreamCopies.Cursor,
-        IsMovable = true,
         Test = static (name, payload) =>
             name.Length == PrefixBytes(name) + CursorTailBytes && StreamCursor.Decode(payload) is var _,
     };
@@ -86,7 +83,6 @@ internal static class StreamRecords
     internal static readonly RecordKind Window = new((byte)'w', "stream producer window", ProducerWindow.Merge)
     {
         Copy = StreamCopies.Window,
-        IsRenewed = true,
         Test = static (name, payload) => name.IsEmpty && ProducerWindow.Decode(payload).IsValid,
     };
 
@@ -102,7 +98,6 @@ internal static class StreamRecords
         "stream", order: 6, isSingle: false, static _ => "stream",
         Head, Entry, Group, Cursor, Consumer, Pending, Window, Receipt)
     {
-        Staging = Staging.Standalone,
         Events = KeyspaceEvents.Stream,
         Propagate = StreamPropagation.Write,
         Rdb = new RdbForm(

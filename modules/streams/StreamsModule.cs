@@ -41,13 +41,13 @@ public sealed class StreamsModule(IdempotencyDefaults idempotency) : IModule
         registry.AddCommands(
             Group,
             Row("XACK", -4, Write | Fast, Changes, PendingCommands.Acknowledge, "5.0.0", EachId,
-                "Acknowledges pending entries.").Sliced(Slicing.Elements),
+                "Acknowledges pending entries."),
             Row("XACKDEL", -6, Write | Fast, KeySpec.One.Used(RW | Update | KeyUse.Delete),
                 DeleteCommands.AcknowledgeAndDelete, "8.2.0", EachId,
-                "Acknowledges pending entries and removes them.").Sliced(Slicing.Elements).Routed(),
+                "Acknowledges pending entries and removes them.").Routed(),
             Row("XADD", -5, Write | DenyOom | Fast, Changes, (in call) => StreamEntries.Add(call, idempotency), "5.0.0",
                 "O(1) to add, O(N) to trim N entries.",
-                "Adds an entry to a stream; creates it when absent.", AnyOutput).Sliced(Slicing.Ranges)
+                "Adds an entry to a stream; creates it when absent.", AnyOutput)
                 .Routed(CommandRouting.When(AddOptions.LooksFirst)),
             Row("XAUTOCLAIM", -6, Write | Fast, Deletes, ClaimCommands.ClaimIdle, "6.2.0",
                 "O(1) for a small COUNT.",
@@ -57,17 +57,17 @@ public sealed class StreamsModule(IdempotencyDefaults idempotency) : IModule
                 "Sets how many idempotent ids a stream remembers, and for how long.").Routed(),
             Row("XCLAIM", -6, Write | Fast, Changes, ClaimCommands.Claim, "5.0.0",
                 "O(log N) for each id, where N is the number of pending entries.",
-                "Transfers pending entries to a consumer.", AnyOutput).Sliced(Slicing.Elements).Routed(),
+                "Transfers pending entries to a consumer.", AnyOutput).Routed(),
             Row("XDEL", -3, Write | Fast, Deletes, StreamEntries.Delete, "5.0.0", EachId,
-                "Removes entries and returns their number.").Sliced(Slicing.Elements),
+                "Removes entries and returns their number."),
             Row("XDELEX", -5, Write | Fast, Deletes, DeleteCommands.Delete, "8.2.0", EachId,
-                "Removes entries with regard to the groups that need them.").Sliced(Slicing.Elements).Routed(),
+                "Removes entries with regard to the groups that need them.").Routed(),
             Row("XIDMPRECORD", 5, Write | DenyOom | Fast, Changes, (in call) => ProducerCommands.Record(call, idempotency),
                 "8.6.2", "O(1)", "Gives an entry its idempotent id, as append-only files of Redis do.").Routed(),
             Row("XLEN", 2, ReadOnly | Fast, KeySpec.One.Used(RO), StreamEntries.Length, "5.0.0", "O(1)",
                 "Returns the number of entries."),
             Row("XNACK", -7, Write | Fast, Changes, ReleaseCommand.Release, "8.8.0", EachId,
-                "Gives pending entries back to their group, for any consumer to claim at once.").Sliced(Slicing.Elements).Routed(),
+                "Gives pending entries back to their group, for any consumer to claim at once.").Routed(),
             Row("XPENDING", -3, ReadOnly, KeySpec.One, PendingCommands.Pending, "5.0.0",
                 "O(N) where N is the number of entries returned.",
                 "Returns the entries delivered to a group and not yet acknowledged.", AnyOutput),
@@ -84,7 +84,7 @@ public sealed class StreamsModule(IdempotencyDefaults idempotency) : IModule
                 "Sets the last id of a stream."),
             Row("XTRIM", -4, Write, Deletes, StreamEntries.Trim, "5.0.0",
                 "O(N) where N is the number of entries removed.",
-                "Removes the oldest entries.", AnyOutput).Sliced(Slicing.Ranges).Routed(CommandRouting.When(TrimOptions.LooksFirst)));
+                "Removes the oldest entries.", AnyOutput).Routed(CommandRouting.When(TrimOptions.LooksFirst)));
         RegisterGroups(registry);
         RegisterInfo(registry);
     }

@@ -33,9 +33,6 @@ internal struct TrimOptions
     /// <summary>Whether what is removed depends on the groups, or changes them.</summary>
     internal readonly bool ConcernsGroups => Strategy != TrimStrategy.None && Policy != ReferencePolicy.Keep;
 
-    /// <summary>With ACKED, the trim before an append leaves room for the new entry, because finding one more to remove can take long.</summary>
-    internal readonly TrimOptions BeforeAppend => Policy == ReferencePolicy.Acknowledged && MaxLength > 0 ? this with { MaxLength = MaxLength - 1 } : this;
-
     internal TrimStrategy Strategy { get; private set; }
 
     internal long MaxLength { get; private set; }

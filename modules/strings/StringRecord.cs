@@ -24,7 +24,6 @@ internal static class StringRecord
 
     internal static readonly KeyType Type = new("string", order: 1, isSingle: true, EncodingOf, Kind)
     {
-        Staging = Staging.Anywhere,
         Events = KeyspaceEvents.String,
         Propagate = StringPropagation.Write,
         Rdb = new RdbForm(StringDump.Write, StringDump.Read, RdbValueType.String),

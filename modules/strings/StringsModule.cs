@@ -76,21 +76,21 @@ public sealed class StringsModule : IModule
                 "Returns many strings at once."),
             Row("MSET", -3, Write | DenyOom, KeySpec.Pairs.Used(OW | Update), StringWrites.SetMany, "1.0.1",
                 "O(N) where N is the number of keys.",
-                "Sets many strings at once.").Sliced(Slicing.Replacement).Blind(),
+                "Sets many strings at once.").Blind(),
             Row("MSETEX", -4, Write | DenyOom | MovableKeys, SetsCounted, ManyWithOptions.Set, "8.4.0",
                 "O(N) where N is the number of keys.",
-                "Sets many strings with one time to live, optionally only if none or all of them exist.").Sliced(Slicing.Replacement)
+                "Sets many strings with one time to live, optionally only if none or all of them exist.")
                 .Routed(CommandRouting.AllKeys),
             Row("MSETNX", -3, Write | DenyOom, KeySpec.Pairs.Used(OW | Insert), StringWrites.SetManyIfAbsent, "1.0.1",
                 "O(N) where N is the number of keys.",
                 "Sets many strings at once, only if none of the keys exists.").Routed(CommandRouting.AllKeys),
             Row("PSETEX", 4, Write | DenyOom, Replaces, StringWrites.SetWithMilliseconds, "2.6.0", "O(1)",
-                "Sets a string with a time to live in milliseconds.").Sliced(Slicing.Replacement).Blind(),
+                "Sets a string with a time to live in milliseconds.").Blind(),
             Row("SET", -3, Write | DenyOom, Sets, StringWrites.Set, "1.0.0", "O(1)",
-                "Sets a string, whatever the key held before.").Sliced(Slicing.Replacement).Routed(CommandRouting.When(SetOptions.IsConditional))
+                "Sets a string, whatever the key held before.").Routed(CommandRouting.When(SetOptions.IsConditional))
                 .Blind(SetOptions.IsBlind),
             Row("SETEX", 4, Write | DenyOom, Replaces, StringWrites.SetWithSeconds, "2.0.0", "O(1)",
-                "Sets a string with a time to live in seconds.").Sliced(Slicing.Replacement).Blind(),
+                "Sets a string with a time to live in seconds.").Blind(),
             Row("SETNX", 3, Write | DenyOom | Fast, Creates, StringWrites.SetIfAbsent, "1.0.0", "O(1)",
                 "Sets a string only if the key does not exist.").Routed(),
             Row("SETRANGE", 4, Write | DenyOom, Changes, StringEdits.SetRange, "2.2.0",

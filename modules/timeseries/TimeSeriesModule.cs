@@ -39,9 +39,6 @@ public sealed class TimeSeriesModule(SeriesIndexer indexer, IScatterGather clust
         Rdb = RdbForm.OfModule(new RdbModuleType(SeriesRecords.TypeName, version: 8, newestVersion: 9), SeriesRdbWriter.Write, SeriesRdbReader.Read),
         Propagate = SeriesPropagation.Write,
         OnRename = Links.Rename,
-
-        // In a cluster, a peer could seal an addend that a restart then writes again.
-        Staging = Staging.Standalone,
     };
 
     /// <inheritdoc/>

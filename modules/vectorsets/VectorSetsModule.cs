@@ -44,7 +44,6 @@ public sealed class VectorSetsModule(VectorIndexer indexer, TimeProvider time) :
         {
             Rdb = RdbForm.OfModule(new RdbModuleType(TypeName, version: 0), new VectorSetRdb(indexer).Save, VectorSetRdb.Load),
             Propagate = VectorPropagation.Write,
-            Staging = Staging.Anywhere,
         });
         var writes = new VectorWrites(indexer.Pacer);
         var graphs = new GraphReads(indexer, time);

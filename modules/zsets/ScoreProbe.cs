@@ -8,6 +8,9 @@ internal sealed class ScoreProbe
     /// <summary>Steps of a walk that cost about as much as one lookup in a large key.</summary>
     private const long StepsPerLookup = 8;
 
+    /// <summary>A key with fewer members is always searched.</summary>
+    private const long WalkedFrom = 4096;
+
     private readonly AlgebraQuery _query;
     private readonly Operand _key;
     private readonly ElementCursor? _walk;
@@ -19,7 +22,7 @@ internal sealed class ScoreProbe
     internal ScoreProbe(AlgebraQuery query, Operand key, long lookups)
     {
         (_query, _key) = (query, key);
-        if (key.Type is null || (key.Count / StepsPerLookup < lookups && key.Key.IsLarge))
+        if (key.Type is null || (key.Count / StepsPerLookup < lookups && key.Count >= WalkedFrom))
         {
             _walk = key.Walk();
             _isOnMember = _walk.MoveNext();

@@ -4,9 +4,9 @@ using Marekvs.Abstractions.Resp;
 
 namespace Marekvs.Modules.Zsets;
 
-/// <summary>Members with scores, gathered before they are answered, stored or removed: their number stands first in an
+/// <summary>Members with scores, gathered before they are answered or removed: their number stands first in an
 /// answer, and a sorted set must not be written while it is walked.</summary>
-internal sealed class ScoredMembers : IMemberSink
+internal sealed class ScoredMembers
 {
     private readonly RecordWriter _names = new() { Room = HeapRoom.OfProcess };
     private readonly List<(int Offset, int Length, double Score)> _members = [];
@@ -17,12 +17,6 @@ internal sealed class ScoredMembers : IMemberSink
     {
         _members.Add((_names.Length, member.Length, score));
         _names.WriteBytes(member);
-    }
-
-    public bool TryAdd(ReadOnlySpan<byte> member, double score)
-    {
-        Add(member, score);
-        return true;
     }
 
     /// <summary>Gathers what a walk goes through.</summary>

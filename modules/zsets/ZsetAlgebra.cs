@@ -51,7 +51,11 @@ internal static class ZsetAlgebra
         }
 
         var result = new ScoredMembers();
-        Write(combine(operands, query), result);
+        for (ScoredCursor members = combine(operands, query); members.MoveNext();)
+        {
+            result.Add(members.Element, members.Score);
+        }
+
         result.Sort();
         result.WriteTo(call.Writer, query.WithScores);
         return Reply.Written;
@@ -66,16 +70,17 @@ internal static class ZsetAlgebra
         }
 
         var store = new ZsetStore(call, call.Args[1]);
-        Write(combine(operands, query), store);
-        return store.Complete(eventName);
-    }
-
-    private static void Write(ScoredCursor members, IMemberSink result)
-    {
-        for (bool wantsMore = true; wantsMore && members.MoveNext();)
+        if (combine == Union)
         {
-            wantsMore = result.TryAdd(members.Element, members.Score);
+            store.Expect(query.Keys.Max(static key => key.Count));
         }
+
+        for (ScoredCursor members = combine(operands, query); members.MoveNext();)
+        {
+            store.Add(members.Element, members.Score);
+        }
+
+        return store.Complete(eventName);
     }
 
     private static ScoredCursor Union(Operands operands, AlgebraQuery query) =>

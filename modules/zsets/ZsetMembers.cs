@@ -1,4 +1,3 @@
-using System.IO.Hashing;
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Records;
 using Marekvs.Abstractions.Resp;
@@ -8,8 +7,6 @@ namespace Marekvs.Modules.Zsets;
 /// <summary>ZADD, ZINCRBY, ZREM, ZSCORE, ZMSCORE, ZCARD.</summary>
 internal static class ZsetMembers
 {
-    private const int ShortNameBytes = 256;
-
     internal static Reply Add(in CommandCall call) => Add(call, increments: false);
 
     internal static Reply Increment(in CommandCall call) => Add(call, increments: true);
@@ -127,23 +124,14 @@ internal static class ZsetMembers
     internal static Reply Add(
         in CommandCall call, Zset zset, AddOptions options, double[] scores, int member, int apart)
     {
-        if (NeedsSlices(call, zset.Key, scores.Length, member, apart) && call.Keyspace.TryRunInSlices())
-        {
-            return Reply.None;
-        }
-
-        // A sliced run does not read its own writes. It remembers members by their hashes, to avoid another copy of them.
-        Dictionary<UInt128, double>? written = call.Keyspace.IsSliced ? [] : null;
         long added = 0;
         long changed = 0;
         for (int i = 0; i < scores.Length; i++)
         {
             ReadOnlySpan<byte> name = call.Args[member + (apart * i)];
-            UInt128 hash = written is null ? 0 : XxHash128.HashToUInt128(name);
-            bool isThere = (written is not null && written.TryGetValue(hash, out double current)) || zset.TryGetScore(name, out current);
+            bool isThere = zset.TryGetScore(name, out double current);
             if (options.Allow(isThere, current, scores[i]))
             {
-                written?[hash] = scores[i];
                 added += isThere ? 0 : 1;
                 changed += isThere && scores[i] != current ? 1 : 0;
                 zset.Put(name, scores[i], options.Mark);
@@ -156,25 +144,6 @@ internal static class ZsetMembers
         }
 
         return Reply.Integer(options.CountsChanged ? added + changed : added);
-    }
-
-    /// <summary>A member is stored twice, and one call also holds it in its undo steps and its journal entry.</summary>
-    private static bool NeedsSlices(in CommandCall call, Key key, int count, int member, int apart)
-    {
-        if (count == 1)
-        {
-            return false;
-        }
-
-        // In a cluster, overwriting a counter leaves a reset with the key's name.
-        long nameBytes = (long)count * Math.Max(0, key.Name.Length - ShortNameBytes);
-        long bytes = nameBytes > call.Keyspace.WorkingBytes && call.Keyspace.IsCostlyToDiscard(key) ? nameBytes : 0;
-        for (int i = 0; i < count; i++)
-        {
-            bytes += call.Args[member + (apart * i)].Length;
-        }
-
-        return bytes > call.Keyspace.WorkingBytes;
     }
 
     private static Reply AddTo(

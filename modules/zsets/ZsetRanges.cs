@@ -47,8 +47,10 @@ internal static class ZsetRanges
 
         var store = new ZsetStore(call, call.Args[1]);
         RangeWalk walk = query.WalkIn(zset);
-        while (walk.MoveNext() && store.TryAdd(walk.Member, walk.Score))
+        store.Expect(walk.Count ?? 0);
+        while (walk.MoveNext())
         {
+            store.Add(walk.Member, walk.Score);
         }
 
         return store.Complete("zrangestore");

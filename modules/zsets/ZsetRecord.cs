@@ -39,7 +39,6 @@ internal static class ZsetRecord
 
     internal static readonly KeyType Type = new("zset", order: 3, isSingle: false, EncodingOf, Kind)
     {
-        Staging = Staging.Anywhere,
         Events = KeyspaceEvents.SortedSet,
         Sort = new SortForm(Index, static walk => ScoreEntry.MemberIn(walk.Element), isOrdered: true),
         Propagate = ZsetPropagation.Write,

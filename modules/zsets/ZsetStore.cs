@@ -3,70 +3,35 @@ using Marekvs.Abstractions.Records;
 
 namespace Marekvs.Modules.Zsets;
 
-/// <summary>Receives the members of a result.</summary>
-internal interface IMemberSink
-{
-    /// <returns>False if no more members are wanted.</returns>
-    bool TryAdd(ReadOnlySpan<byte> member, double score);
-}
-
-/// <summary>Replaces a key of any type with a result; an empty result leaves no key. The key may also be a source, so the result is
-/// gathered first, except in a sliced run, whose reads do not see its writes.</summary>
-internal sealed class ZsetStore : IMemberSink
+/// <summary>Replaces a key of any type with a sorted set, and replies. An empty result leaves no key.</summary>
+internal sealed class ZsetStore
 {
     private readonly KeyspaceCall _keyspace;
     private readonly byte[] _name;
-    private readonly KeyHandle _handle;
     private readonly KeyType? _before;
-    private readonly ScoredMembers? _gathered;
-    private WriteMeter _meter;
+    private readonly ResultBuilder _result;
     private long _count;
 
     internal ZsetStore(in CommandCall call, ReadOnlySpan<byte> name)
     {
         Key key = call.Open(name);
-        (_keyspace, _name, _handle, _before, _meter) = (call.Keyspace, name.ToArray(), key.Handle, key.Type, new WriteMeter(call.Keyspace));
-        if (_keyspace.IsSliced)
-        {
-            key.Delete();
-        }
-        else
-        {
-            _gathered = new ScoredMembers();
-        }
+        (_keyspace, _name, _before, _result) = (call.Keyspace, name.ToArray(), key.Type, key.Replace());
     }
 
-    private Zset Destination => new(new Key(_keyspace, _name, _handle));
+    /// <inheritdoc cref="ResultBuilder.Expect"/>
+    internal void Expect(long records, long bytes = 0) => _result.Expect(records, bytes);
 
-    public bool TryAdd(ReadOnlySpan<byte> member, double score)
+    internal void Add(ReadOnlySpan<byte> member, double score)
     {
+        Span<byte> payload = stackalloc byte[Score.Length];
+        Score.Write(payload, score);
+        _result.Put(ZsetRecord.Kind, member, payload);
         _count++;
-        if (_gathered is not null)
-        {
-            return _meter.TryAdd(member.Length) && _gathered.TryAdd(member, score);
-        }
-
-        Destination.Put(member, score);
-        return true;
     }
 
     internal Reply Complete(string eventName)
     {
-        if (_meter.IsDeferred)
-        {
-            return Reply.None;
-        }
-
-        if (_gathered is not null)
-        {
-            Zset destination = Destination;
-            destination.Key.Delete();
-            for (int i = 0; i < _gathered.Count; i++)
-            {
-                destination.Put(_gathered.MemberAt(i), _gathered.ScoreAt(i));
-            }
-        }
-
+        _result.Publish();
         if (_count > 0)
         {
             _keyspace.NotifyReplaced(_name, _before, ZsetRecord.Type);

@@ -55,7 +55,7 @@ public sealed class ZsetsModule : IModule
             Row("ZMSCORE", -3, ReadOnly | Fast, Reads, ZsetMembers.ScoreOfEach, "6.2.0",
                 "O(N) where N is the number of members named.", "Returns the score of each of many members."),
             Row("ZREM", -3, Write | Fast, Removes, ZsetMembers.Remove, "1.2.0", EachMember,
-                "Removes members of a sorted set; deletes the key once empty.").Sliced(Slicing.Elements).Routed(),
+                "Removes members of a sorted set; deletes the key once empty.").Routed(),
             Row("ZSCORE", 3, ReadOnly | Fast, Reads, ZsetMembers.ScoreOf, "1.2.0", "O(1)",
                 "Returns the score of a member of a sorted set."),
             Row("ZRANDMEMBER", -2, ReadOnly, Reads, ZsetDraws.Draw, "6.2.0",
@@ -88,7 +88,7 @@ public sealed class ZsetsModule : IModule
             "Returns the members of a sorted set in a range of scores."),
         Row("ZRANGESTORE", -5, Write | DenyOom, KeySpec.Range(1, 2).Used(OW | Update, RO | Access),
             ZsetRanges.Store, "6.2.0", OneRange,
-            "Stores the members of a sorted set in a range.").Sliced(Slicing.Replacement),
+            "Stores the members of a sorted set in a range."),
         Row("ZREVRANGE", -4, ReadOnly, Reads, ZsetRanges.RangeReversed, "1.2.0", OneRange,
             "Returns the members of a sorted set in a range of ranks, the last first."),
         Row("ZREVRANGEBYLEX", -4, ReadOnly, Reads, ZsetRanges.RangeByLexReversed, "2.8.9", OneRange,
@@ -96,11 +96,11 @@ public sealed class ZsetsModule : IModule
         Row("ZREVRANGEBYSCORE", -4, ReadOnly, Reads, ZsetRanges.RangeByScoreReversed, "2.2.0", OneRange,
             "Returns the members of a sorted set in a range of scores, the last first."),
         Row("ZREMRANGEBYLEX", 4, Write, Removes, ZsetRanges.RemoveByLex, "2.8.9", Removal,
-            "Removes the members of a sorted set in a range of names.").Sliced(Slicing.Ranges),
+            "Removes the members of a sorted set in a range of names."),
         Row("ZREMRANGEBYRANK", 4, Write, Removes, ZsetRanges.RemoveByRank, "2.0.0", Removal,
-            "Removes the members of a sorted set in a range of ranks.").Sliced(Slicing.Ranges),
+            "Removes the members of a sorted set in a range of ranks."),
         Row("ZREMRANGEBYSCORE", 4, Write, Removes, ZsetRanges.RemoveByScore, "1.2.0", Removal,
-            "Removes the members of a sorted set in a range of scores.").Sliced(Slicing.Ranges));
+            "Removes the members of a sorted set in a range of scores."));
 
     private static void AddPops(IModuleRegistry registry) => registry.AddCommands(
         Group,
@@ -126,15 +126,15 @@ public sealed class ZsetsModule : IModule
         Row("ZDIFF", -3, ReadOnly | MovableKeys, ReadsMany, ZsetAlgebra.Subtract, "6.2.0", Everything,
             "Returns the members of the first sorted set that no other has."),
         Row("ZDIFFSTORE", -4, Write | DenyOom | MovableKeys, Stores, ZsetAlgebra.StoreDifference, "6.2.0", Everything,
-            "Stores the members of the first sorted set that no other has.").Sliced(Slicing.Replacement),
+            "Stores the members of the first sorted set that no other has."),
         Row("ZINTER", -3, ReadOnly | MovableKeys, ReadsMany, ZsetAlgebra.Intersect, "6.2.0", Intersection,
             "Returns the members that all sorted sets have."),
         Row("ZINTERCARD", -3, ReadOnly | MovableKeys, ReadsMany, ZsetAlgebra.CountIntersection, "7.0.0", Intersection,
             "Counts the members that all sorted sets have."),
         Row("ZINTERSTORE", -4, Write | DenyOom | MovableKeys, Stores, ZsetAlgebra.StoreIntersection, "2.0.0",
-            Intersection, "Stores the members that all sorted sets have.").Sliced(Slicing.Replacement),
+            Intersection, "Stores the members that all sorted sets have."),
         Row("ZUNION", -3, ReadOnly | MovableKeys, ReadsMany, ZsetAlgebra.Unite, "6.2.0", Everything,
             "Returns the members that any of the sorted sets has."),
         Row("ZUNIONSTORE", -4, Write | DenyOom | MovableKeys, Stores, ZsetAlgebra.StoreUnion, "2.0.0", Everything,
-            "Stores the members that any of the sorted sets has.").Sliced(Slicing.Replacement));
+            "Stores the members that any of the sorted sets has."));
 }

@@ -84,18 +84,19 @@ internal sealed class KeyMigration(MigrateOptions options, ICallSequence calls, 
     {
         if (_transfers.Exists(static transfer => transfer.Watch is not null))
         {
-            await RunAsync(DeleteUnchanged, Slicing.Replacement);
+            await RunAsync(DeleteUnchanged);
         }
 
         if (_transfers.Count > 0)
         {
-            await RunAsync(Prepare, Slicing.None);
+            await RunAsync(Prepare);
         }
     }
 
-    private async Task RunAsync(CommandHandler handler, Slicing slicing)
+    private async Task RunAsync(CommandHandler handler)
     {
-        CommandSpec command = new CommandSpec("MIGRATE", -2, CommandFlags.Write, KeySpec.All.Used(KeyUse.RM | KeyUse.Delete), handler).Sliced(slicing);
+        var command = new CommandSpec(
+            "MIGRATE", -2, CommandFlags.Write, KeySpec.All.Used(KeyUse.RM | KeyUse.Delete), handler);
         if (await calls.RunAsync(command, [[], .. _transfers.Select(transfer => transfer.Name)]) is [(byte)'-', .. var error, _, _])
         {
             throw new MigrationException(Encoding.UTF8.GetString(error));
@@ -113,12 +114,6 @@ internal sealed class KeyMigration(MigrateOptions options, ICallSequence calls, 
                 call.Keyspace.Notify(KeyspaceEvents.Generic, "del", key.Name);
                 deleted.Add(transfer);
             }
-        }
-
-        // In slices, a peer may have written a key before the delete observed it.
-        if (call.Keyspace.IsSliced && deleted.Exists(static transfer => transfer.Watch!.IsChanged))
-        {
-            return Reply.Error(KeepsChanging);
         }
 
         call.Keyspace.AfterCommit(() => _transfers.RemoveAll(deleted.Contains));

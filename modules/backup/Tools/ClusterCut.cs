@@ -12,7 +12,7 @@ internal sealed record NodeSnapshot(NodeClient Client, ushort Node, PartitionSet
 /// <summary>Opens snapshots on the nodes of one region, and ends them all at one timestamp.</summary>
 /// <remarks>A write's timestamp is later than that of every write it has seen, and a transaction has one timestamp on all replicas.
 /// So the writes up to any timestamp are a consistent state. Nodes without partitions take part too, so that the cut follows their
-/// acknowledged writes and splits none of their sliced commands.</remarks>
+/// acknowledged writes.</remarks>
 internal sealed class ClusterCut : IDisposable
 {
     private const int AttemptsMax = 5;

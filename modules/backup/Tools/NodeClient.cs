@@ -18,7 +18,7 @@ internal sealed class NodeClient : IDisposable
 {
     private static readonly TimeSpan ConnectWithin = TimeSpan.FromSeconds(10);
 
-    /// <summary>A checkpoint or a long sliced command may come before a reply.</summary>
+    /// <summary>A checkpoint may come before a reply.</summary>
     private static readonly TimeSpan ReplyWithin = TimeSpan.FromMinutes(10);
 
     private readonly Socket _socket = new(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };

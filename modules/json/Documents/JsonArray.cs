@@ -12,9 +12,6 @@ internal sealed class JsonArray
     private readonly long _firstRank;
     private readonly long _records;
 
-    /// <summary>The elements of a long array among <see cref="PendingWrites"/>, which are too many for the list.</summary>
-    private readonly long _unlisted;
-
     public JsonArray(Key key, JsonNode node)
     {
         Node = node;
@@ -36,11 +33,7 @@ internal sealed class JsonArray
         {
             bool isGone = false;
             bool isOverridden = isRemoved is not null && isRemoved.TryGetValue(Position.Initial(children.Ordinal), out isGone);
-            if (JsonRecords.IsSplit(node.Value.Span))
-            {
-                _unlisted++;
-            }
-            else if (!isGone)
+            if (!isGone)
             {
                 _packed.Add((JsonNode.OfPacked(node, children), isOverridden));
             }
@@ -49,7 +42,7 @@ internal sealed class JsonArray
 
     public JsonNode Node { get; }
 
-    public long Count => _packed.Count + _records + _unlisted;
+    public long Count => _packed.Count + _records;
 
     /// <summary>The packed elements that are not removed, without their overrides.</summary>
     public IEnumerable<JsonNode> PackedElements => _packed.Select(static element => element.Node);
@@ -73,11 +66,6 @@ internal sealed class JsonArray
 
     public ChildCursor From(Key key, long index)
     {
-        if (_unlisted > 0)
-        {
-            return Node.PackedChildrenFrom(index);
-        }
-
         (int packed, int high) = (0, _packed.Count);
         while (packed < high)
         {

@@ -6,11 +6,8 @@ using Marekvs.Modules.Json.Values;
 
 namespace Marekvs.Modules.Json.Documents;
 
-/// <summary>The writes of one command. No operation reads what another has written, so large writes move the command into slices.
-/// All further operations of that run then do nothing.</summary>
-/// <param name="keyspace">The call; null while an RDB value is loaded.</param>
-/// <param name="pending">If given, values that are set go there, until <see cref="WritePending"/>.</param>
-internal sealed class JsonEditor(KeyspaceCall? keyspace, PendingWrites? pending = null)
+/// <summary>The writes of one command.</summary>
+internal sealed class JsonEditor
 {
     private const int RemovedPartsMax = 16;
 
@@ -18,26 +15,15 @@ internal sealed class JsonEditor(KeyspaceCall? keyspace, PendingWrites? pending 
 
     private readonly RecordWriter _name = new(capacity: 0);
     private readonly RecordWriter _payload = new(capacity: 0) { Room = HeapRoom.OfProcess };
-    private WriteMeter _meter = keyspace is null ? default : new WriteMeter(keyspace);
 
     public bool HasWritten { get; private set; }
-
-    /// <summary>Whether operations do nothing, because the command also removes the value that they are in.</summary>
-    public bool SkipsWrites { get; set; }
-
-    private bool IsMetered => keyspace is not null;
-
-    /// <summary>An editor with a <see cref="WriteMeter.ForTrim"/>.</summary>
-    public static JsonEditor ForTrim(KeyspaceCall keyspace) => new(keyspace) { _meter = WriteMeter.ForTrim(keyspace) };
-
-    /// <summary>The root value, as the <see cref="PendingWrites"/> leave it; null if there is none.</summary>
-    public JsonNode? RootOf(Key key) => pending is { RepeatsKey: true } ? JsonNode.RootOf(key, pending) : JsonNode.RootOf(key);
 
     /// <summary>Creates or replaces the document. The key keeps its time to live.</summary>
     public void SetRoot(Key key, ReadOnlyMemory<byte> value)
     {
-        bool isDeleted = pending is null && TryDelete(key);
-        Set(key, parent: null, new JsonTarget(Name: [], Slot: [], Place: [], Position.Encode(NewDot(key))), value, isEmpty: isDeleted);
+        // A delete is one record, however many it removes.
+        bool isDeleted = key.CountOf(JsonRecords.Part) > RemovedPartsMax && key.Deadline == Cell.NoDeadline && key.Delete();
+        Set(key, name: [], slot: [], place: [], NewDot(key), value, isEmpty: isDeleted);
     }
 
     public void Replace(Key key, JsonNode node, ReadOnlyMemory<byte> value)
@@ -49,7 +35,7 @@ internal sealed class JsonEditor(KeyspaceCall? keyspace, PendingWrites? pending 
         }
 
         CheckDepth(parent, value);
-        Set(key, parent, new JsonTarget(NameOf(node), node.Slot, node.MemberPlace.ToArray(), Position.Encode(NewDot(key))), value);
+        Set(key, NameOf(node), node.Slot, parent.Type == JsonType.Object ? node.Place : [], NewDot(key), value);
     }
 
     /// <summary>Adds a member at the end of an object that does not have it.</summary>
@@ -59,12 +45,8 @@ internal sealed class JsonEditor(KeyspaceCall? keyspace, PendingWrites? pending 
         Dot dot = NewDot(key);
         byte[] place = Position.Of(Position.Between(default, default, dot), index: 0);
         byte[] slot = JsonRecords.Slot(parent.Prefix, JsonType.Object, name);
-        pending?.AddMember(parent, name, place);
-        Set(key, parent, new JsonTarget([.. parent.Prefix, JsonRecords.Children, .. name], slot, place, Position.Encode(dot)), value);
+        Set(key, [.. parent.Prefix, JsonRecords.Children, .. name], slot, place, dot, value);
     }
-
-    /// <summary>Makes one of the <see cref="PendingWrites.ReadFinal"/> writes.</summary>
-    public void WritePending(Key key, in JsonTarget target) => Write(key, target, pending!.Value, isEmpty: target.Slot is [] && TryDelete(key));
 
     /// <summary>Inserts values before an index, which may be the length.</summary>
     public void Insert(Key key, JsonArray array, long index, List<ReadOnlyMemory<byte>> values)
@@ -97,8 +79,9 @@ internal sealed class JsonEditor(KeyspaceCall? keyspace, PendingWrites? pending 
         {
             MarkRemoved(key, node);
         }
-        else if (Charge(node.Value.Length))
+        else
         {
+            HasWritten = true;
             key.Remove(JsonRecords.Part, NameOf(node));
         }
 
@@ -141,7 +124,7 @@ internal sealed class JsonEditor(KeyspaceCall? keyspace, PendingWrites? pending 
         SortedList<uint, JsonNumber> shares = node.Shares(key);
         JsonNumber sum = node.Sum(shares) + amount;
         shares[origin] = shares.GetValueOrDefault(origin, JsonNumber.Read(node.Value.Span)) + amount;
-        if (keyspace?.IsAlone != false || !shares[origin].IsStorable)
+        if (key.Call.IsAlone || !shares[origin].IsStorable)
         {
             Replace(key, node, sum.Pack());
             return sum;
@@ -172,39 +155,33 @@ internal sealed class JsonEditor(KeyspaceCall? keyspace, PendingWrites? pending 
 
     private static ReadOnlySpan<byte> OwnPart(ReadOnlySpan<byte> value) => JsonRecords.IsSplit(value) ? Packed.Empty(Packed.TypeOf(value)) : value;
 
-    /// <summary>Deletes a document that is about to be replaced, if that pays: a delete is one record, however many it removes.</summary>
-    private bool TryDelete(Key key) => key.CountOf(JsonRecords.Part) > RemovedPartsMax && key.Deadline == Cell.NoDeadline && Charge(0) && key.Delete();
-
-    private void Set(Key key, JsonNode? parent, in JsonTarget target, ReadOnlyMemory<byte> value, bool isEmpty = false)
+    /// <summary>Writes a value under a new generation. The root has an empty slot.</summary>
+    private void Set(
+        Key key,
+        byte[] name,
+        byte[] slot,
+        ReadOnlySpan<byte> place,
+        Dot dot,
+        ReadOnlyMemory<byte> value,
+        bool isEmpty = false)
     {
-        if (pending is null)
-        {
-            Write(key, target, value, isEmpty);
-        }
-        else
-        {
-            pending.Add(parent, target);
-        }
-    }
-
-    private void Write(Key key, in JsonTarget target, ReadOnlyMemory<byte> value, bool isEmpty)
-    {
-        Put(key, target.Slot is [] ? JsonRecords.Root : JsonRecords.Part, target.Name, Payload(target.Generation, target.Place, OwnPart(value.Span)));
+        byte[] generation = Position.Encode(dot);
+        Put(key, slot is [] ? JsonRecords.Root : JsonRecords.Part, name, Payload(generation, place, OwnPart(value.Span)));
         if (!isEmpty)
         {
-            RemoveBelow(key, target.Slot, target.Slot);
+            RemoveBelow(key, slot, slot);
         }
 
         if (JsonRecords.IsSplit(value.Span))
         {
-            PutChildren(key, JsonRecords.Prefix(target.Slot, target.Generation), value);
+            PutChildren(key, JsonRecords.Prefix(slot, generation), value);
         }
     }
 
     private void PutChildren(Key key, byte[] prefix, ReadOnlyMemory<byte> container)
     {
         JsonType type = Packed.TypeOf(container.Span);
-        for (var children = new PackedChildren(container); !_meter.IsDeferred && children.MoveNext();)
+        for (var children = new PackedChildren(container); children.MoveNext();)
         {
             byte[] place = Position.Initial(children.Ordinal);
             PutChild(key, prefix, type, type == JsonType.Array ? place : children.Name.Span, type == JsonType.Array ? [] : place, children.Value);
@@ -214,11 +191,6 @@ internal sealed class JsonEditor(KeyspaceCall? keyspace, PendingWrites? pending 
     /// <summary>Writes a child whose record name contains a dot of this command.</summary>
     private void PutChild(Key key, byte[] prefix, JsonType container, ReadOnlySpan<byte> id, byte[] place, ReadOnlyMemory<byte> value)
     {
-        if (pending?.IsReplacedLater(JsonRecords.Slot(prefix, container, id)) == true)
-        {
-            return;
-        }
-
         _name.Clear();
         _name.WriteBytes(prefix);
         _name.WriteByte(JsonRecords.Children);
@@ -242,10 +214,8 @@ internal sealed class JsonEditor(KeyspaceCall? keyspace, PendingWrites? pending 
 
     private void Put(Key key, RecordKind kind, ReadOnlySpan<byte> name, ReadOnlySpan<byte> payload, PutOptions options = default)
     {
-        if (Charge(name.Length + payload.Length))
-        {
-            key.Put(kind, name, payload, options);
-        }
+        HasWritten = true;
+        key.Put(kind, name, payload, options);
     }
 
     /// <summary>Removes all records below the slots from one to another, both included.</summary>
@@ -257,15 +227,9 @@ internal sealed class JsonEditor(KeyspaceCall? keyspace, PendingWrites? pending 
 
     private void RemoveRange(Key key, RecordKind kind, byte[] from, byte[] to)
     {
-        if (!SkipsWrites && key.CountOf(kind) > 0)
+        if (key.CountOf(kind) > 0)
         {
-            HasWritten |= (IsMetered ? _meter.RemoveRange(key, kind, from, to) : key.RemoveRange(kind, from, to)) > 0;
+            HasWritten |= key.RemoveRange(kind, from, to) > 0;
         }
-    }
-
-    private bool Charge(int bytes)
-    {
-        HasWritten = true;
-        return !SkipsWrites && (!IsMetered || _meter.TryAdd(bytes));
     }
 }

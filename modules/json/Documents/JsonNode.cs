@@ -1,6 +1,5 @@
 using System.Buffers.Binary;
 using System.Security.Cryptography;
-using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
 using Marekvs.Modules.Json.Values;
 
@@ -20,7 +19,7 @@ internal sealed class JsonNode
     private bool _isReadTaken;
 
     private JsonNode(JsonNode? parent, ReadOnlyMemory<byte> name, int ordinal, ReadOnlyMemory<byte> value) =>
-        (Parent, Name, Ordinal, Value, Pending) = (parent, name, ordinal, value, parent?.Pending);
+        (Parent, Name, Ordinal, Value) = (parent, name, ordinal, value);
 
     public JsonNode? Parent { get; }
 
@@ -50,9 +49,6 @@ internal sealed class JsonNode
         : Head.IsEmpty || Parent?.Type == JsonType.Array ? Position.Initial(Ordinal)
         : JsonRecords.PositionIn(Head.Span);
 
-    /// <summary>The place that its record holds, which only that of a member does.</summary>
-    public ReadOnlySpan<byte> MemberPlace => Parent?.Type == JsonType.Object ? Place : [];
-
     /// <summary>What identifies it within its parent: a member's name or an element's position.</summary>
     public ReadOnlySpan<byte> Id => Parent?.Type == JsonType.Array ? Place : Name.Span;
 
@@ -66,36 +62,23 @@ internal sealed class JsonNode
     /// <summary>Its record's payload before the value; empty if it is packed in its parent.</summary>
     private ReadOnlyMemory<byte> Head { get; init; }
 
-    /// <summary>The writes through which the document is read, if any.</summary>
-    private PendingWrites? Pending { get; init; }
-
-    private OrderedDictionary<byte[], byte[]>? AddedMembers => Type == JsonType.Object ? Pending?.MembersAddedTo(this) : null;
-
     public static JsonNode? RootOf(Key key) =>
         key.TryGet(JsonRecords.Root, default, out ElementValue root) ? OfRecord(parent: null, default, ordinal: -1, root.Payload) : null;
-
-    /// <summary>The root of the document as it will be after some writes.</summary>
-    public static JsonNode? RootOf(Key key, PendingWrites pending) =>
-        OfPending(pending, parent: null, default, ordinal: -1, slot: [], place: []) ??
-        (RootOf(key) is { } stored ? new(parent: null, default, ordinal: -1, stored.Value) { Head = stored.Head, Pending = pending } : null);
 
     /// <summary>A value that is not part of a document.</summary>
     public static JsonNode Literal(ReadOnlyMemory<byte> value) => new(parent: null, default, ordinal: -1, value) { _hasParts = false, _hasIncrements = false };
 
     public static JsonNode OfPacked(JsonNode parent, in PackedChildren child) => OfPacked(parent, child.Name, child.Ordinal, child.Value);
 
-    /// <remarks>A pending value is whole, but the elements of a long array are named by the records that they will have.</remarks>
     public static JsonNode OfPacked(JsonNode parent, ReadOnlyMemory<byte> name, int ordinal, ReadOnlyMemory<byte> value) =>
-        parent is { Pending: not null, Type: JsonType.Array } && JsonRecords.IsSplit(parent.Value.Span)
-            ? new JsonNode(parent, Position.Initial(ordinal), ordinal: -1, value).OrPending()
-            : new JsonNode(parent, name, ordinal, value).OrPending();
+        new(parent, name, ordinal, value);
 
     /// <returns>Null if the record marks a removal.</returns>
     public static JsonNode? OfRecord(JsonNode? parent, ReadOnlyMemory<byte> name, int ordinal, ReadOnlySpan<byte> payload)
     {
         int length = JsonRecords.ValueIn(payload).Length;
         ReadOnlyMemory<byte> copy = payload.ToArray();
-        return length == 0 ? null : new JsonNode(parent, name, ordinal, copy[^length..]) { Head = copy[..^length] }.OrPending();
+        return length == 0 ? null : new JsonNode(parent, name, ordinal, copy[^length..]) { Head = copy[..^length] };
     }
 
     /// <summary>The same value without what it has cached about the records below it, for reading after a write.</summary>
@@ -139,25 +122,14 @@ internal sealed class JsonNode
     public bool IsUnchanged(Key key) => Packed.IsContainer(Value.Span) ? !HasParts(key) && !HasIncrements(key) : !IsNumber || !HasIncrements(key);
 
     /// <summary>The members or elements, in order.</summary>
-    public ChildCursor Children(Key key)
-    {
-        ChildCursor children = !Packed.IsContainer(Value.Span) ? new PackedCursor(parent: null)
-            : !HasParts(key) ? new PackedCursor(this)
-            : Type == JsonType.Array ? new JsonArray(key, this).From(key, 0)
-            : new MemberCursor(this);
-        return AddedMembers is { } added ? new AddedMemberCursor(this, children, added.Keys) : children;
-    }
-
-    /// <summary>The children in <see cref="Value"/>, from an ordinal on.</summary>
-    public ChildCursor PackedChildrenFrom(long ordinal) => new PackedCursor(this, ordinal);
-
-    /// <summary>A member that only a pending write has added.</summary>
-    public JsonNode? FindAdded(ReadOnlyMemory<byte> name) => AddedMembers?.GetValueOrDefault(name.ToArray()) is { } place
-        ? OfPending(Pending!, this, name, ordinal: -1, JsonRecords.Slot(Prefix, JsonType.Object, name.Span), place)
-        : null;
+    public ChildCursor Children(Key key) =>
+        !Packed.IsContainer(Value.Span) ? new PackedCursor(parent: null)
+        : !HasParts(key) ? new PackedCursor(this)
+        : Type == JsonType.Array ? new JsonArray(key, this).From(key, 0)
+        : new MemberCursor(this);
 
     /// <summary>The number of members or elements of a container.</summary>
-    public long Count(Key key) => Type == JsonType.Array ? new JsonArray(key, this).Count : JsonObject.Count(key, this) + (AddedMembers?.Count ?? 0);
+    public long Count(Key key) => Type == JsonType.Array ? new JsonArray(key, this).Count : JsonObject.Count(key, this);
 
     /// <summary>The number with the increments of all origins.</summary>
     public JsonNumber Number(Key key) => HasIncrements(key) ? Sum(Shares(key)) : JsonNumber.Read(Value.Span);
@@ -184,20 +156,6 @@ internal sealed class JsonNode
         return shares.Count == 0 ? initial : shares.Values.Aggregate((sum, share) => sum + (share - initial)).Saturated();
     }
 
-    private static JsonNode? OfPending(PendingWrites pending, JsonNode? parent, ReadOnlyMemory<byte> name, int ordinal, byte[] slot, ReadOnlySpan<byte> place)
-    {
-        if (pending.Find(slot) is not var (generation, value))
-        {
-            return null;
-        }
-
-        var head = new RecordWriter();
-        JsonRecords.WritePayload(head, generation, place, value: []);
-        return new(parent, name, ordinal, value) { Head = head.ToArray(), Pending = pending, _hasParts = false, _hasIncrements = false };
-    }
-
-    private JsonNode OrPending() => Pending is null ? this : OfPending(Pending, Parent, Name, Ordinal, Slot, MemberPlace) ?? this;
-
     /// <summary>Whether any child has parts. One lookup here saves one for each child.</summary>
     private bool HasDeepParts(Key key) => _hasDeepParts ??= HasParts(key) && key.Scan(JsonRecords.Part, [.. Prefix, JsonRecords.Descendants]).MoveWithin(Prefix);
 
@@ -205,35 +163,11 @@ internal sealed class JsonNode
 
     private bool HasRecords(Key key, RecordKind kind) => key.CountOf(kind) > 0 && (Parent is null || key.Scan(kind, Prefix).MoveWithin(Prefix));
 
-    private sealed class PackedCursor(JsonNode? parent, long first = 0) : ChildCursor
+    private sealed class PackedCursor(JsonNode? parent) : ChildCursor
     {
         private PackedChildren _children = parent is null ? default : new PackedChildren(parent.Value);
 
-        public override JsonNode? Next(Key key)
-        {
-            while (_children.MoveNext())
-            {
-                if (_children.Ordinal >= first)
-                {
-                    return OfPacked(parent!, _children);
-                }
-            }
-
-            return null;
-        }
-    }
-
-    private sealed class AddedMemberCursor(JsonNode parent, ChildCursor others, IReadOnlyList<byte[]> names) : ChildCursor
-    {
-        private int _taken;
-
-        public override JsonNode? Next(Key key) => (_taken == 0 ? others.Next(key) : null) ?? (_taken < names.Count ? parent.FindAdded(names[_taken++]) : null);
-
-        public override void Dispose()
-        {
-            others.Dispose();
-            base.Dispose();
-        }
+        public override JsonNode? Next(Key key) => _children.MoveNext() ? OfPacked(parent!, _children) : null;
     }
 }
 

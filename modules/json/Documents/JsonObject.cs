@@ -15,10 +15,9 @@ internal static class JsonObject
     public static JsonNode? Find(Key key, JsonNode parent, ReadOnlyMemory<byte> name)
     {
         JsonNode? packed = FindPacked(parent, name.Span);
-        JsonNode? stored = parent.HasParts(key) && key.TryGet(JsonRecords.Part, [.. parent.Prefix, JsonRecords.Children, .. name.Span], out ElementValue record)
+        return parent.HasParts(key) && key.TryGet(JsonRecords.Part, [.. parent.Prefix, JsonRecords.Children, .. name.Span], out ElementValue record)
             ? JsonNode.OfRecord(parent, name, packed?.Ordinal ?? -1, record.Payload)
             : packed;
-        return stored ?? parent.FindAdded(name);
     }
 
     public static long Count(Key key, JsonNode parent)

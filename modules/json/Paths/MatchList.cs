@@ -35,8 +35,8 @@ internal sealed class MatchList
     /// <summary>Null unless there is exactly one.</summary>
     public JsonNode? Only => Count == 1 ? First : null;
 
-    /// <summary>Whether all are in memory, so that the document may change during a pass.</summary>
-    public bool IsHeld => _room >= 0;
+    /// <summary>Whether all are in memory.</summary>
+    private bool IsHeld => _room >= 0;
 
     public void ForEach(Key key, MatchVisitor visit)
     {

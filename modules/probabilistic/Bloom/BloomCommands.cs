@@ -51,7 +51,7 @@ internal static class BloomCommands
         }
 
         filter.Append(key, settings.FirstSubFilter());
-        filter.TrySave(key);
+        filter.Save(key);
         return Reply.Ok;
     }
 
@@ -167,11 +167,7 @@ internal static class BloomCommands
             return Reply.Error("ERR invalid chunk - Too big for current filter"u8);
         }
 
-        if (new WriteMeter(call.Keyspace).TryAdd(chunk.Length, chunk.Length / filter.SubFilters[index].PageBytes))
-        {
-            SetBits(key, filter.SubFilters[index], offset, chunk);
-        }
-
+        SetBits(key, filter.SubFilters[index], offset, chunk);
         return Reply.Ok;
     }
 
@@ -248,7 +244,7 @@ internal static class BloomCommands
             call.Writer.ArraySince(mark, at - first);
         }
 
-        filter.TrySave(key);
+        filter.Save(key);
         return Reply.Written;
     }
 

@@ -73,7 +73,6 @@ internal sealed class BloomFilter
 
     public BloomOutcome Add(Key key, ReadOnlySpan<byte> item)
     {
-        _pages.MakeRoom(key);
         if (Find(key, item) is { } holder)
         {
             if (!key.Call.IsAlone)
@@ -97,14 +96,9 @@ internal sealed class BloomFilter
         return BloomOutcome.Added;
     }
 
-    /// <returns>See <see cref="PageBuffer.TryFlush"/>.</returns>
-    public bool TrySave(Key key)
+    public void Save(Key key)
     {
-        if (!_pages.TryFlush(key))
-        {
-            return false;
-        }
-
+        _pages.Flush(key);
         foreach (SubFilter filter in SubFilters)
         {
             if (filter.IsTouched)
@@ -112,8 +106,6 @@ internal sealed class BloomFilter
                 filter.Save(key);
             }
         }
-
-        return true;
     }
 
     private static bool HasRoom(SubFilter filter, int margin) => filter.Capacity - filter.Items > (filter.Items == filter.OwnItems ? 0 : margin);

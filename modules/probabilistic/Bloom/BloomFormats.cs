@@ -23,7 +23,6 @@ internal static class BloomFormats
 
     public static KeyType Type { get; } = new(Name, order: 90, isSingle: false, static _ => "raw", BloomFilter.Pages, BloomFilter.Parts)
     {
-        Staging = Staging.Anywhere,
         Rdb = RdbForm.OfModule(new RdbModuleType(Name, version: 4), Save, Load).Unless(FindObstacle),
         Propagate = Propagate,
     };
@@ -76,7 +75,7 @@ internal static class BloomFormats
         }
 
         Require(reader.Remaining == 0 && items == filter.Items && filter.Image.Bytes <= Limits.FilterBytesMax, "header of a Bloom filter");
-        filter.TrySave(key);
+        filter.Save(key);
     }
 
     /// <summary>Concurrent adds can overfill a sub-filter, but Redis refuses a count above the capacity.</summary>
@@ -155,6 +154,6 @@ internal static class BloomFormats
             sub.Pages.Write(key, sub.Id, bits);
         }
 
-        filter.TrySave(key);
+        filter.Save(key);
     }
 }

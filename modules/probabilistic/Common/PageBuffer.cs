@@ -6,12 +6,8 @@ namespace Marekvs.Modules.Probabilistic.Common;
 /// <summary>The pages of one key as a command sees them. It collects the changed ones, so that each is journaled once.</summary>
 internal sealed class PageBuffer(RecordKind kind)
 {
-    /// <summary>A page's array and its slot in the dictionary.</summary>
-    private const int PageOverhead = 64;
-
     private readonly byte[] _name = new byte[SketchRecords.PageNameBytes];
     private Dictionary<(ulong Array, long Index), byte[]>? _changed;
-    private ScratchMap? _spilled;
     private long _bytes;
 
     /// <summary>A number in a page, which may end before it or within it.</summary>
@@ -44,6 +40,7 @@ internal sealed class PageBuffer(RecordKind kind)
             ReadOnlySpan<byte> stored = ReadStored(key, array, index);
             stored[..Math.Min(stored.Length, pageBytes)].CopyTo(page);
             Replace(array, index, page);
+            key.Call.ExpectWrites(_changed!.Count, _bytes);
         }
 
         return page;
@@ -55,49 +52,7 @@ internal sealed class PageBuffer(RecordKind kind)
         _bytes += page.Length;
     }
 
-    /// <summary>Bounds the memory of the changed pages. To be called before each item of a command, while no page is being edited.</summary>
-    /// <exception cref="SketchException">The handler runs again in slices, so this error is never sent.</exception>
-    public void MakeRoom(Key key)
-    {
-        if (_changed is null || _bytes + ((long)PageOverhead * _changed.Count) < key.Call.WorkingBytes / 2)
-        {
-            return;
-        }
-
-        if (key.Call.IsSliced)
-        {
-            // Such a run does not read its own writes.
-            _spilled ??= new ScratchMap(key.Call.WorkingBytes / 2, key.Call.CreateScratchFile);
-            MoveChanged(key);
-        }
-        else if (!TryFlush(key))
-        {
-            throw new SketchException("ERR the command runs again in slices");
-        }
-    }
-
-    /// <returns>False if the pages exceed the working memory: the handler must return, and runs again in slices.</returns>
-    public bool TryFlush(Key key)
-    {
-        if (!new WriteMeter(key.Call).TryAdd(_bytes, _changed?.Count ?? 0))
-        {
-            return false;
-        }
-
-        Flush(key);
-        return true;
-    }
-
     public void Flush(Key key)
-    {
-        MoveChanged(key);
-        foreach ((byte[] name, byte[] page) in _spilled?.Entries ?? [])
-        {
-            key.Put(kind, name, page);
-        }
-    }
-
-    private void MoveChanged(Key key)
     {
         if (_changed is null)
         {
@@ -106,8 +61,7 @@ internal sealed class PageBuffer(RecordKind kind)
 
         foreach (((ulong array, long index), byte[] page) in _changed)
         {
-            ReadOnlySpan<byte> name = SketchRecords.WritePageName(_name, array, index);
-            _ = _spilled?.Put(name, SketchRecords.Trim(page)) ?? key.Put(kind, name, SketchRecords.Trim(page));
+            key.Put(kind, SketchRecords.WritePageName(_name, array, index), SketchRecords.Trim(page));
         }
 
         _changed.Clear();
@@ -117,6 +71,6 @@ internal sealed class PageBuffer(RecordKind kind)
     private ReadOnlySpan<byte> ReadStored(Key key, ulong array, long index)
     {
         ReadOnlySpan<byte> name = SketchRecords.WritePageName(_name, array, index);
-        return _spilled?.Find(name) is { } page ? page : key.TryGet(kind, name, out ElementValue stored) ? stored.Payload : default;
+        return key.TryGet(kind, name, out ElementValue stored) ? stored.Payload : default;
     }
 }

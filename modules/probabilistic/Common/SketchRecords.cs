@@ -70,7 +70,6 @@ internal static class SketchRecords
             MergeVersion = merge is null ? 0 : 1,
             Test = test,
             IsScannedOften = isPart,
-            IsMovable = true,
             Copy = (_, element, payload, destination) => destination.Put(kind, NameOfCopy(element, destination.Call), payload),
         };
     }

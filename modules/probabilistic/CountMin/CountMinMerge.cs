@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Marekvs.Abstractions;
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
@@ -9,14 +10,13 @@ namespace Marekvs.Modules.Probabilistic.CountMin;
 
 /// <summary>CMS.MERGE, computed window by window. If it only adds to its destination, it increments this node's part, and concurrent increments
 /// count exactly. Otherwise it replaces the key.</summary>
-internal sealed class CountMinMerge(Grid grid, List<(CountMinSketch Sketch, int Argument, long Weight)> sources)
+internal sealed class CountMinMerge(Grid grid, List<CountMinMerge.Source> sources)
 {
     private const int WindowBytes = 32 * 1024;
     private const string Overflow = "CMS: MERGE overflow";
 
     private readonly byte[] _counters = new byte[WindowBytes];
     private readonly long[] _sums = new long[WindowBytes / sizeof(uint)];
-    private readonly List<(long Index, byte[] Page)> _pages = [];
 
     public static Reply Run(in CommandCall call)
     {
@@ -30,20 +30,33 @@ internal sealed class CountMinMerge(Grid grid, List<(CountMinSketch Sketch, int 
 
         Key key = call.Open(args[1]);
         CountMinSketch destination = CountMinCommands.Existing(key);
-        List<(CountMinSketch Sketch, int Argument, long Weight)> sources = [];
+        List<Source> sources = [];
         int kept = -1;
         for (int i = 0; i < count; i++)
         {
             long weight = weights < 0 ? 1 : Integer(args[weights + 1 + i], "CMS: invalid weight value");
             CountMinSketch source = CountMinCommands.Existing(call.Keyspace.OpenToRead(args[3 + i]));
             kept = weight == 1 && args[3 + i].SequenceEqual(key.Name) ? i : kept;
-            sources.Add(source.Grid == destination.Grid && !source.IsMixed ? (source, 3 + i, weight) : throw new SketchException("CMS: width/depth is not equal"));
+            sources.Add(source.Grid == destination.Grid && !source.IsMixed
+                ? new Source(source, 3 + i, weight)
+                : throw new SketchException("CMS: width/depth is not equal"));
         }
 
         try
         {
             bool onlyAdds = kept >= 0 && sources.TrueForAll(static source => source.Weight >= 0);
-            new CountMinMerge(destination.Grid, sources).Write(call, key, onlyAdds ? destination : null);
+            long total = sources.Sum(static source => checked(source.Sketch.Total * source.Weight));
+            InRange(total, 0, long.MaxValue, Overflow);
+            var merge = new CountMinMerge(destination.Grid, Distinct(args, sources));
+            if (onlyAdds)
+            {
+                merge.AddTo(call, key, destination, total);
+            }
+            else
+            {
+                merge.Replace(call, key, total);
+            }
+
             return Reply.Ok;
         }
         catch (OverflowException)
@@ -52,53 +65,64 @@ internal sealed class CountMinMerge(Grid grid, List<(CountMinSketch Sketch, int 
         }
     }
 
-    private void Write(in CommandCall call, Key key, CountMinSketch? kept)
+    /// <summary>Names each source once, with the sum of its weights, so that repeating it adds no work.</summary>
+    private static List<Source> Distinct(CommandArgs args, List<Source> sources)
     {
-        long total = InRange(sources.Sum(static source => checked(source.Sketch.Total * source.Weight)), 0, long.MaxValue, Overflow);
-        (long deadline, bool isSliced) = (key.Deadline, call.Keyspace.IsSliced);
-        CountMinPart target = kept?.Own(key) ?? new CountMinPart { Grid = grid };
-        target.Total += total - (kept?.Total ?? 0);
-        if (kept is null)
+        var byName = new OrderedDictionary<byte[], Source>(BytesComparer.Instance);
+        foreach (Source source in sources)
         {
-            target.Claim(key);
+            byte[] name = args[source.Argument].ToArray();
+            byName[name] = source with { Weight = checked(source.Weight + byName.GetValueOrDefault(name).Weight) };
         }
 
-        // In slices, reads do not see the command's own writes. Otherwise the result waits until all sources are read.
-        if (isSliced && kept is null)
-        {
-            key.Delete();
-        }
+        return [.. byName.Values];
+    }
 
-        var meter = new WriteMeter(call.Keyspace);
+    /// <summary>The destination is a source too, so each window is read before it is written.</summary>
+    private void AddTo(in CommandCall call, Key key, CountMinSketch kept, long total)
+    {
+        CountMinPart target = kept.Own(key);
+        target.Total += total - kept.Total;
         for (long offset = 0; offset < grid.Cells * sizeof(uint); offset += WindowBytes)
         {
-            int before = _pages.Count;
             if (SumSources(call, offset))
             {
-                CollectPages(key, kept, target, offset);
-            }
-
-            if (isSliced)
-            {
-                WritePages(key, target);
-            }
-            else if (!meter.TryAdd((_pages.Count - before) * CountMinSketch.PageBytes, _pages.Count - before))
-            {
-                return;
+                SubtractKept(key, kept, target, offset);
+                foreach ((byte[] name, byte[] page) in ChangedPages(target, offset))
+                {
+                    key.Put(CountMinSketch.Pages, name, SketchRecords.Trim(page));
+                }
             }
         }
 
-        if (!isSliced && kept is null)
-        {
-            key.Delete();
-        }
-
-        WritePages(key, target);
         target.Save(key);
-        if (kept is null && deadline != Cell.NoDeadline)
+    }
+
+    private void Replace(in CommandCall call, Key key, long total)
+    {
+        long deadline = key.Deadline;
+        var target = new CountMinPart { Grid = grid, Total = total };
+        target.Claim(key);
+        ResultBuilder result = key.Replace();
+        for (long offset = 0; offset < grid.Cells * sizeof(uint); offset += WindowBytes)
         {
-            key.SetDeadline(deadline);
+            if (SumSources(call, offset))
+            {
+                Array.Clear(_counters);
+                foreach ((byte[] name, byte[] page) in ChangedPages(target, offset))
+                {
+                    result.Put(CountMinSketch.Pages, name, SketchRecords.Trim(page));
+                }
+            }
         }
+
+        target.Save(result.Key);
+        if (deadline != Cell.NoDeadline)
+        {
+            result.Key.SetDeadline(deadline);
+        }
+
+        result.Publish();
     }
 
     /// <returns>False if the window is all zeros.</returns>
@@ -122,11 +146,11 @@ internal sealed class CountMinMerge(Grid grid, List<(CountMinSketch Sketch, int 
         return hasAny && (_sums.AsSpan().ContainsAnyExceptInRange(0, uint.MaxValue) ? throw new OverflowException() : true);
     }
 
-    /// <summary>Adds to the target's counters what the sums have more than the kept sketch, and notes the pages that change.</summary>
-    private void CollectPages(Key key, CountMinSketch? kept, CountMinPart target, long offset)
+    /// <summary>Subtracts the kept sketch from the sums, and reads the target's counters.</summary>
+    private void SubtractKept(Key key, CountMinSketch kept, CountMinPart target, long offset)
     {
         Array.Clear(_counters);
-        if (kept is not null && kept.ReadSums(key, grid, offset, _counters))
+        if (kept.ReadSums(key, grid, offset, _counters))
         {
             for (int i = 0; i < _sums.Length; i++)
             {
@@ -136,7 +160,11 @@ internal sealed class CountMinMerge(Grid grid, List<(CountMinSketch Sketch, int 
             Array.Clear(_counters);
             CountMinSketch.Arrays.Read(key, target.Id, offset, _counters);
         }
+    }
 
+    /// <summary>Adds the sums to the counters, and returns the pages that change.</summary>
+    private IEnumerable<(byte[] Name, byte[] Page)> ChangedPages(CountMinPart target, long offset)
+    {
         for (int first = 0; first < _sums.Length; first += CountMinSketch.CountersPerPage)
         {
             if (!_sums.AsSpan(first, CountMinSketch.CountersPerPage).ContainsAnyExcept(0))
@@ -150,17 +178,10 @@ internal sealed class CountMinMerge(Grid grid, List<(CountMinSketch Sketch, int 
                 BinaryPrimitives.WriteUInt32LittleEndian(page.AsSpan(at), (uint)Math.Clamp(PageBuffer.UInt32In(page, at) + _sums[first + (at / sizeof(uint))], 0, uint.MaxValue));
             }
 
-            _pages.Add(((offset / CountMinSketch.PageBytes) + (first / CountMinSketch.CountersPerPage), page));
+            long index = (offset / CountMinSketch.PageBytes) + (first / CountMinSketch.CountersPerPage);
+            yield return (SketchRecords.PageName(target.Id, index), page);
         }
     }
 
-    private void WritePages(Key key, CountMinPart target)
-    {
-        foreach ((long index, byte[] page) in _pages)
-        {
-            key.Put(CountMinSketch.Pages, SketchRecords.PageName(target.Id, index), SketchRecords.Trim(page));
-        }
-
-        _pages.Clear();
-    }
+    internal readonly record struct Source(CountMinSketch Sketch, int Argument, long Weight);
 }

@@ -24,7 +24,6 @@ internal sealed class CountMinSketch(List<CountMinPart> parts)
 
     public static KeyType Type { get; } = new(Name, order: 92, isSingle: false, static _ => "raw", Pages, Parts)
     {
-        Staging = Staging.Anywhere,
         Rdb = RdbForm.OfModule(new RdbModuleType(Name, version: 0), Save, Load).Unless(static (key, _) => Open(key) switch
         {
             { Exists: false } => "the sketch has not arrived completely",
@@ -63,7 +62,6 @@ internal sealed class CountMinSketch(List<CountMinPart> parts)
 
     public void Increment(Key key, ReadOnlySpan<byte> item, long amount)
     {
-        _pages.MakeRoom(key);
         CountMinPart own = Own(key);
         for (int row = 0; row < own.Grid.Depth; row++)
         {
@@ -75,13 +73,10 @@ internal sealed class CountMinSketch(List<CountMinPart> parts)
         own.Total = AddTotals(own.Total, amount);
     }
 
-    /// <summary>Saves the increments, unless the handler has to run again in slices.</summary>
     public void SaveChanges(Key key)
     {
-        if (_pages.TryFlush(key))
-        {
-            _own?.Save(key);
-        }
+        _pages.Flush(key);
+        _own?.Save(key);
     }
 
     /// <summary>Reads the sums of the parts with some dimensions, as Redis lays them out.</summary>

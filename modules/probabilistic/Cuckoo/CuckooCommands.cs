@@ -139,11 +139,7 @@ internal static class CuckooCommands
             return Reply.Error("Couldn't load chunk!"u8);
         }
 
-        if (new WriteMeter(call.Keyspace).TryAdd(chunk.Length, chunk.Length / CuckooSlot.PerPage))
-        {
-            filter.Load(key, index, offset, chunk);
-        }
-
+        filter.Load(key, index, offset, chunk);
         return Reply.Ok;
     }
 

@@ -69,7 +69,6 @@ internal sealed class CuckooFilter(List<CuckooPart> parts)
 
     public CuckooOutcome Insert(Key key, ReadOnlySpan<byte> item)
     {
-        _pages.MakeRoom(key);
         (CuckooSlot entry, ulong hash) = CuckooSlot.Of(item);
         CuckooPart own = Own(key);
         while (!TryPlace(key, own, entry, hash) && !TryRelocate(key, own, entry, hash))
@@ -120,13 +119,10 @@ internal sealed class CuckooFilter(List<CuckooPart> parts)
         }
     }
 
-    /// <summary>Saves the changes, unless the handler has to run again in slices.</summary>
     public void Save(Key key)
     {
-        if (_pages.TryFlush(key))
-        {
-            _own?.Save(key);
-        }
+        _pages.Flush(key);
+        _own?.Save(key);
     }
 
     private CuckooPart Own(Key key) => _own ??= OwnedPart.Own(key, parts, Model);

@@ -25,7 +25,6 @@ internal static class CuckooFormats
 
     public static KeyType Type { get; } = new(Name, order: 91, isSingle: false, static _ => "raw", CuckooFilter.Pages, CuckooFilter.Parts)
     {
-        Staging = Staging.Anywhere,
         Rdb = RdbForm.OfModule(new RdbModuleType(Name, version: 4), Save, Load).Unless(FindObstacle),
         Propagate = Propagate,
     };

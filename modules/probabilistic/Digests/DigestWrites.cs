@@ -91,10 +91,23 @@ internal static class DigestWrites
         DigestPart target = kept?.Own(key) ?? DigestPart.Create(key, compression);
         List<byte[]> names = [];
         Centroids merged = kept is null ? new Centroids() : target.Load(key, names);
+        HashSet<byte[]> seen = new(BytesComparer.Instance);
+        double repeatedSteps = 0;
         for (int i = 3; i < options; i++)
         {
             Key source = call.Keyspace.OpenToRead(args[i]);
-            merged.Add(Existing(source).Combine(source));
+            TDigest digest = Existing(source);
+            Centroids added = digest.Combine(source);
+
+            // This is the most centroids and buffered values that the source can have stored.
+            double steps = Math.Min(added.Weight, Centroids.CapacityFor(digest.Compression));
+            repeatedSteps += seen.Add(args[i].ToArray()) ? 0 : steps;
+            if (repeatedSteps > Limits.SketchStepsMax && !call.Keyspace.IsOfMaster)
+            {
+                return Reply.Error("ERR T-Digest: too much work; name each source fewer times"u8);
+            }
+
+            merged.Add(added);
             if (merged.All.Count >= Centroids.CapacityFor(compression) || i == options - 1)
             {
                 merged.Compress(compression);

@@ -26,7 +26,6 @@ internal sealed class TDigest(List<DigestPart> parts)
 
     public static KeyType Type { get; } = new(Name, order: 94, isSingle: false, static _ => "raw", Pages, Parts)
     {
-        Staging = Staging.Anywhere,
         Rdb = RdbForm.OfModule(new RdbModuleType(Name, version: 0), Save, Load)
             .Unless(static (key, _) => Open(key).Exists ? null : "the digest has not arrived completely"),
     };

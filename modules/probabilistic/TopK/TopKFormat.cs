@@ -23,7 +23,6 @@ internal static class TopKFormat
 
     public static KeyType Type { get; } = new(Name, order: 93, isSingle: false, static _ => "raw", TopKSketch.Pages, TopKSketch.Parts)
     {
-        Staging = Staging.Anywhere,
         Rdb = RdbForm.OfModule(new RdbModuleType(Name, version: 0), Save, Load).Unless(FindObstacle),
     };
 

@@ -41,7 +41,6 @@ internal sealed class TopKSketch(List<TopKPart> parts)
     /// <returns>The item that it has expelled from this node's list.</returns>
     public byte[]? Add(Key key, ReadOnlySpan<byte> item, uint increment)
     {
-        _pages.MakeRoom(key);
         TopKPart own = _own ??= OwnedPart.Own(key, parts, Model);
         (uint fingerprint, uint estimate) = (FingerprintOf(item), 0);
         for (int row = 0; row < own.Settings.Grid.Depth; row++)
@@ -65,13 +64,10 @@ internal sealed class TopKSketch(List<TopKPart> parts)
         return estimate >= heap.Get(key, 0).Count ? heap.Update(key, item, fingerprint, estimate) : null;
     }
 
-    /// <summary>Saves the adds, unless the handler has to run again in slices.</summary>
     public void Save(Key key)
     {
-        if (_pages.TryFlush(key))
-        {
-            _own?.Save(key);
-        }
+        _pages.Flush(key);
+        _own?.Save(key);
     }
 
     /// <summary>For each argument from one on, whether it is a listed item.</summary>

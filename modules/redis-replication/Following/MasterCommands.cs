@@ -122,42 +122,11 @@ internal sealed class MasterCommands(ReplicationNode server, MasterCalls calls)
     {
         if (_transaction.Count > 0)
         {
-            try
-            {
-                calls.Run(_databaseOfMulti!.Value, _transaction);
-            }
-            catch (OutOfMemoryException) when (Enumerable.Range(0, _transaction.Count).All(i => _transaction.CommandAt(i).CanRunAgain))
-            {
-                RunSeparately(_databaseOfMulti!.Value);
-            }
-
+            calls.Run(_databaseOfMulti!.Value, _transaction);
             _transaction.Clear();
         }
 
         _databaseOfMulti = null;
-    }
-
-    /// <summary>Runs a transaction that does not fit into memory command by command, so that each can work in slices.</summary>
-    private void RunSeparately(int database)
-    {
-        try
-        {
-            for (int i = 0; i < _transaction.Count; i++)
-            {
-                if (_transaction.CommandAt(i).Name == SelectName)
-                {
-                    _ = DatabaseNumber.TryParse(_transaction.ArgsAt(i)[1], int.MaxValue, out database, out _);
-                }
-                else
-                {
-                    calls.Run(database, _transaction.CommandAt(i), _transaction.ArgsAt(i));
-                }
-            }
-        }
-        catch (Exception e) when (e is OperationCanceledException or IOException or StorageException)
-        {
-            throw new FullSyncException("a large transaction of the master was interrupted");
-        }
     }
 
     private void Select(CommandSpec command, CommandArgs args)

@@ -32,7 +32,6 @@ internal static class SuggestionKey
     public static readonly KeyType Type = new(Name, order: 12, isSingle: false, static _ => "raw", Score, Payload)
     {
         Propagate = Propagate,
-        Staging = Staging.Anywhere,
         Rdb = RdbForm.OfModule(new RdbModuleType(Name, version: 1, newestVersion: 2), Save, Load),
     };
 

@@ -44,52 +44,29 @@ internal static class BitCombinations
         }
 
         Key destination = call.Open(call.Args[2]);
-        if (length == 0)
-        {
-            if (destination.Delete())
-            {
-                call.Keyspace.Notify(KeyspaceEvents.Generic, "del", destination.Name);
-            }
-
-            return Reply.Integer(0);
-        }
-
-        bool needsParts = destination.NeedsParts(StringRecord.Kind, length);
-        if (needsParts && call.Keyspace.TryRunInSlices())
-        {
-            return Reply.None;
-        }
-
-        if (needsParts && call.Keyspace.IsSliced)
-        {
-            StoreInParts(call, name, destination, length);
-        }
-        else
-        {
-            byte[] result = Allocate(length);
-            Combine(call, name, offset: 0, result);
-            StringRecord.Replace(call, destination, result, default);
-        }
-
-        call.Keyspace.Notify(KeyspaceEvents.String, "set", destination.Name);
-        return Reply.Integer(length);
-    }
-
-    private static void StoreInParts(in CommandCall call, string name, Key destination, int length)
-    {
-        call.Keyspace.NotifyReplaced(destination.Name, destination.Type, StringRecord.Type);
-        if (destination.Type is { IsSingle: false })
-        {
-            destination.Delete();
-        }
-
-        byte[] buffer = new byte[Limits.ValuePartBytes];
+        KeyType? before = destination.Type;
+        ResultBuilder result = destination.Replace();
+        result.Expect(records: 1, length);
+        byte[] buffer = new byte[Math.Min(length, Limits.ValuePartBytes)];
         for (int offset = 0; offset < length; offset += buffer.Length)
         {
             Span<byte> part = buffer.AsSpan(0, Math.Min(buffer.Length, length - offset));
             Combine(call, name, offset, part);
-            destination.PutPart(StringRecord.Kind, offset, part, length);
+            result.Append(StringRecord.Kind, part, length);
         }
+
+        result.Publish();
+        if (length > 0)
+        {
+            call.Keyspace.NotifyReplaced(destination.Name, before, StringRecord.Type);
+            call.Keyspace.Notify(KeyspaceEvents.String, "set", destination.Name);
+        }
+        else if (before is not null)
+        {
+            call.Keyspace.Notify(KeyspaceEvents.Generic, "del", destination.Name);
+        }
+
+        return Reply.Integer(length);
     }
 
     /// <summary>Computes the part of the result that starts at an offset.</summary>
@@ -131,7 +108,7 @@ internal static class BitCombinations
     private static void CombineToOnes(in CommandCall call, int offset, Span<byte> odd)
     {
         Take(call, SourcesAt, offset, odd);
-        (byte[] several, byte[] next) = (Allocate(odd.Length), Allocate(odd.Length));
+        (byte[] several, byte[] next) = (new byte[odd.Length], new byte[odd.Length]);
         for (int i = SourcesAt + 1; i < call.Args.Count; i++)
         {
             Take(call, i, offset, next);
@@ -170,14 +147,4 @@ internal static class BitCombinations
 
     private static void Take(in CommandCall call, int source, int offset, Span<byte> result) =>
         StringView.Of(call.Keyspace.OpenToRead(call.Args[source]), stackalloc byte[CountedValue.ScratchBytes], out _).CopyTo(offset, result);
-
-    private static byte[] Allocate(int length)
-    {
-        if (length >= HeapRoom.AskFrom)
-        {
-            HeapRoom.OfProcess.Take(length);
-        }
-
-        return new byte[length];
-    }
 }

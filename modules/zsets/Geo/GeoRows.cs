@@ -28,9 +28,9 @@ internal static class GeoRows
         Row("GEOPOS", -2, ReadOnly, KeySpec.One, GeoMembers.Positions, "3.2.0", "O(1) for each location.",
             "Returns the longitude and latitude of locations."),
         Row("GEORADIUS", -6, Write | DenyOom | MovableKeys, PointMayStore, GeoSearches.AroundPoint, "3.2.0", Search,
-            "Finds locations within a distance of a point, and returns or stores them.").Sliced(Slicing.Replacement),
+            "Finds locations within a distance of a point, and returns or stores them."),
         Row("GEORADIUSBYMEMBER", -5, Write | DenyOom | MovableKeys, MemberMayStore, GeoSearches.AroundMember, "3.2.0", Search,
-            "Finds locations within a distance of another, and returns or stores them.").Sliced(Slicing.Replacement),
+            "Finds locations within a distance of another, and returns or stores them."),
         Row("GEORADIUSBYMEMBER_RO", -5, ReadOnly, KeySpec.One, GeoSearches.AroundMemberReadOnly, "3.2.10", Search,
             "Finds locations within a distance of another."),
         Row("GEORADIUS_RO", -6, ReadOnly, KeySpec.One, GeoSearches.AroundPointReadOnly, "3.2.10", Search,
@@ -39,5 +39,5 @@ internal static class GeoRows
             "Finds locations in a circle, a box or a polygon."),
         Row("GEOSEARCHSTORE", -8, Write | DenyOom, KeySpec.Range(1, 2).Used(OW | Update, RO | Access),
             GeoSearches.Store, "6.2.0", Search,
-            "Stores the locations in a circle, a box or a polygon.").Sliced(Slicing.Replacement));
+            "Stores the locations in a circle, a box or a polygon."));
 }

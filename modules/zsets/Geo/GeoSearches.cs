@@ -46,23 +46,26 @@ internal static class GeoSearches
         }
 
         var store = new ZsetStore(call, call.Args[query.StoreAt]);
-        bool TryStore(Found place) => store.TryAdd(place.Member, query.StoresDistance ? place.Distance / query.Unit : place.Score);
+        bool Store(Found place)
+        {
+            store.Add(place.Member, query.StoresDistance ? place.Distance / query.Unit : place.Score);
+            return true;
+        }
+
         if (query.Count == 0 || query.Count >= zset.Count || query.TakesAny)
         {
             // All that is found is stored, so its order does not matter.
-            Find(zset, query, TryStore);
+            Find(zset, query, Store);
         }
         else if (Choose(zset, query, call.Keyspace.WorkingBytes) is { } places)
         {
-            _ = places.TrueForAll(TryStore);
-        }
-        else if (call.Keyspace.TryRunInSlices())
-        {
-            return Reply.None;
+            _ = places.TrueForAll(Store);
         }
         else
         {
-            FindFirst(zset, query, TryStore);
+            // About half of the places that exceeded the working memory belong to the result.
+            store.Expect(query.Count, call.Keyspace.WorkingBytes / 2);
+            FindFirst(zset, query, Store);
         }
 
         return store.Complete(form.IsSearch ? "geosearchstore" : "georadiusstore");
@@ -117,7 +120,7 @@ internal static class GeoSearches
             (last, ties) = (sorted.Position, sorted.Position == last ? ties + 1 : 1);
         }
 
-        // In a sliced run, peers may have added places since.
+        // While a large result is built, peers may have added places since.
         Find(zset, query, place => RankOf(place) > last || (RankOf(place) == last && --ties < 0) || (--left >= 0 && visit(place)));
     }
 

@@ -29,7 +29,7 @@ public sealed class ReadingsModule : IModule
         registry.AddCommands(
             new CommandSpec("READING.ADD", 4, CommandFlags.Write | CommandFlags.DenyOom, KeySpec.One, Add),
             new CommandSpec("READING.COUNT", 2, CommandFlags.ReadOnly, KeySpec.One, Count),
-            new CommandSpec("READING.DELETE", 4, CommandFlags.Write, KeySpec.One, Delete).Sliced(Slicing.Ranges));
+            new CommandSpec("READING.DELETE", 4, CommandFlags.Write, KeySpec.One, Delete));
     }
 
     private static Reply Add(in CommandCall call) =>
