@@ -2,6 +2,7 @@ namespace Marekvs.Abstractions.Commands;
 
 /// <summary>
 /// Runs one command: synchronous, in memory, without effect until it returns, and ready to be run again.
+/// It reads its own writes.
 /// </summary>
 /// <param name="call">Arguments, keyspace, frozen time, session and writer.</param>
 /// <returns>The answer. An error answer undoes what the call wrote.</returns>

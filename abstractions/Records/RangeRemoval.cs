@@ -4,7 +4,7 @@ namespace Marekvs.Abstractions.Records;
 internal static class RangeRemoval
 {
     /// <summary>After so many elements of an index, a removal checks whether its range has all of them.</summary>
-    private const int WholeKeyCheckedAt = 1024;
+    private const int WholeKeyCheckedAt = 64;
 
     public static void ByRank(KeyspaceCall call, Key key, RecordKind kind, ElementRange ranks)
     {

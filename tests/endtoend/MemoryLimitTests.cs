@@ -55,10 +55,9 @@ public sealed class MemoryLimitTests
         Assert.AreEqual(megabytes == peakMax, hasLimit);
         Assert.IsFalse(client.Call("SETRANGE", "huge", $"{120 * Megabyte}", "x").IsError);
         Assert.AreEqual(1, client.Call("COPY", "huge", "copy").Integer);
-        Assert.AreEqual(1, client.Call("EVAL", "return redis.call('COPY', KEYS[1], KEYS[2])", "2", "huge", "staged copy").Integer);
 
-        // A script that swaps databases cannot run in slices.
-        RespReply reply = client.Call("EVAL", "redis.call('SWAPDB', 2, 3) return redis.call('COPY', KEYS[1], KEYS[2])", "2", "huge", "second copy");
+        // A script is one journal entry.
+        RespReply reply = client.Call("EVAL", "return redis.call('COPY', KEYS[1], KEYS[2])", "2", "huge", "second copy");
         Assert.AreEqual(hasLimit, reply.IsError, reply.ToString());
     }
 

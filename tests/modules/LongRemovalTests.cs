@@ -11,6 +11,7 @@ public sealed class LongRemovalTests
     private const int Count = 6000;
     private const string Array = "ARINSERT k v#";
     private const string Stream = "XADD k # f v";
+    private const string Early = "XGROUP CREATE k g 0; XREADGROUP GROUP g c COUNT 2 STREAMS k >; XGROUP SETID k g $";
     private const string Pending = "XGROUP CREATE k g 5000; XREADGROUP GROUP g c COUNT 2 STREAMS k >; XGROUP SETID k g 5010";
 
     public static IEnumerable<(string Fill, string Setup, string Command, string Reply, string Read, string Shown)> Cases =>
@@ -24,12 +25,14 @@ public sealed class LongRemovalTests
         (Stream, Pending, "XTRIM k MAXLEN 0 ACKED", ":5008\r\n", "XRANGE k - + COUNT 1", "\n5001-0"),
         (Stream, Pending, "XTRIM k MAXLEN 997 ACKED", ":5003\r\n", "XRANGE k 5003 + COUNT 1", "\n5006-0"),
         (Stream, Pending, "XTRIM k MINID ~ 5900 LIMIT 4500 ACKED", ":4500\r\n", "XRANGE k - + COUNT 1", "\n4501-0"),
+        (Stream, Early, "XTRIM k MAXLEN 12 ACKED", ":5988\r\n", "XRANGE k 3 + COUNT 1", "\n5991-0"),
+        (Stream, Early, "XTRIM k MAXLEN 12 DELREF", ":5988\r\n", "XPENDING k g", "*4\r\n:0\r\n"),
         (Stream, Pending, "XTRIM k MINID 5002 DELREF", ":5001\r\n", "XPENDING k g", ":1\r\n$6\r\n5002-0"),
         (Stream, $"{Pending}; XCLAIM k g c 0 1 FORCE; XDEL k 1", "XADD k MAXLEN 0 ACKED 7000 f v", "$6\r\n7000-0\r\n", "XLEN k", ":993\r\n"),
         (Stream, "XGROUP CREATE k g 0", "XADD k MAXLEN 0 DELREF 7000 f v", "$6\r\n7000-0\r\n", "XLEN k", ":0\r\n"),
     ];
 
-    public static IEnumerable<(string Fill, string Setup, string Command, string Reply, string Read, string Shown)> SlicedCases =>
+    public static IEnumerable<(string Fill, string Setup, string Command, string Reply, string Read, string Shown)> CasesWithoutTombstones =>
         [.. Cases.Where(static one => one.Fill == Stream), (Array, "ARDEL k 0", "ARDELRANGE k 1 9000", ":5999\r\n", "EXISTS k", ":0\r\n")];
 
     [TestMethod]
@@ -68,8 +71,8 @@ public sealed class LongRemovalTests
 
     /// <summary>The streams are trimmed without tombstones. The array loses its cursor too, which cannot wait for a sweep.</summary>
     [TestMethod]
-    [DynamicData(nameof(SlicedCases))]
-    public async Task Removal_WithoutARangeTombstone_GivesTheSameInSlices(string fill, string setup, string command, string reply, string read, string shown)
+    [DynamicData(nameof(CasesWithoutTombstones))]
+    public async Task Removal_WithoutARangeTombstone_GivesTheSame(string fill, string setup, string command, string reply, string read, string shown)
     {
         await using KeyspaceRunner node = await OpenAsync(new RunnerSettings(MemoryMax: 8 << 20) { AvoidsRangeTombstones = fill == Stream }, fill, setup);
 

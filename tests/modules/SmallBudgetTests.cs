@@ -2,7 +2,8 @@ using Marekvs.Testing;
 
 namespace Marekvs.Modules.Tests;
 
-/// <summary>Commands that read the store directly, sort on disk or run in slices have the results that they have in memory.</summary>
+/// <summary>Commands that read the store directly, sort on disk or build their results in the background
+/// have the results that they have in memory.</summary>
 [TestClass]
 [TestCategory(Tier.Integration)]
 public sealed class SmallBudgetTests
@@ -70,71 +71,6 @@ public sealed class SmallBudgetTests
         }
     }
 
-    [TestMethod]
-    public async Task PendingEntries_WithLongNames_MatchThoseInMemory()
-    {
-        (string group, string consumer) = (new('g', 1500), new('c', 1500));
-        static string ids(int step) => string.Join(' ', Enumerable.Range(0, 300).Select(i => $"{1 + (i * step % 280)}-1"));
-        string[] commands =
-        [
-            $"XCLAIM s {group} {consumer} 0 {ids(1)} FORCE LASTID 200-1", $"XNACK s {group} FAIL IDS 300 {ids(2)}",
-            $"XCLAIM s {group} other 10 {ids(279)} RETRYCOUNT 7", $"XACK s {group} {ids(4)}", $"XACKDEL s {group} DELREF IDS 300 {ids(7)}",
-            $"XCLAIM s {group} {consumer} 0 {ids(3)} JUSTID", $"XACK s {group} {ids(279)}",
-        ];
-
-        await AssertSameAsync(
-        [
-            .. Enumerable.Range(1, 270).Select(static i => $"XADD s {i}-1 f v"), $"XGROUP CREATE s {group} 0",
-            .. commands.SelectMany(static command => (string[])[command, "XINFO STREAM s FULL COUNT 0"]),
-        ]);
-    }
-
-    [TestMethod]
-    public async Task AutoClaim_FromALongConsumerName_ReturnsItsCursorEarly()
-    {
-        await using KeyspaceRunner runner = ModuleSet.Open(Small);
-        string run(string line) => runner.Run(line.Replace("#", new string('c', 3000), StringComparison.Ordinal));
-        run("XGROUP CREATE s g 0 MKSTREAM");
-        for (int i = 1; i <= 25; i++)
-        {
-            run($"XADD s {i}-1 f v");
-            run("XREADGROUP GROUP g old# STREAMS s >");
-        }
-
-        runner.Advance(10);
-        Assert.StartsWith($"*3\r\n{Resp.Bulk("11-1")}*10\r\n", run("XAUTOCLAIM s g new 10 0"));
-        Assert.StartsWith($"*3\r\n{Resp.Bulk("21-1")}*10\r\n", run("XAUTOCLAIM s g new 10 11-1"));
-        Assert.StartsWith($"*3\r\n{Resp.Bulk("0-0")}*5\r\n", run("XAUTOCLAIM s g new 10 21-1"));
-    }
-
-    [TestMethod]
-    public async Task Hdel_OfVeryManyShortFieldsOnDisk_RunsInSlices()
-    {
-        await using KeyspaceRunner runner = ModuleSet.Open(Small);
-        string[] fields = [.. Enumerable.Range(0, 40_000).Select(static i => $"{i}")];
-        runner.Connection.RunArguments(["HSET", "h", "last", "v", .. fields.SelectMany(static field => (string[])[field, "v"])]);
-        await runner.Keyspace.ReloadAsync();
-        long entries = runner.Keyspace.Statistics.JournalEntries;
-
-        Assert.AreEqual(":40000\r\n", runner.Connection.RunArguments(["HDEL", "h", .. fields, fields[^1]]));
-
-        Assert.IsGreaterThan(entries + 1, runner.Keyspace.Statistics.JournalEntries);
-        Assert.AreEqual(":1\r\n", runner.Run("HLEN h"));
-    }
-
-    /// <summary>Each item occurs twice, so spilled pages are read back. With <c>FLUSHDB</c>, the script cannot run in slices.</summary>
-    [TestMethod]
-    [DataRow("BF.RESERVE k 0.01 1000000", "BF.MADD k", "")]
-    [DataRow("CF.RESERVE k 100000", "CF.INSERT k ITEMS", "")]
-    [DataRow("CMS.INITBYDIM k 50000 4", "CMS.INCRBY k", " 2")]
-    [DataRow("TOPK.RESERVE k 20 50000 4 1", "TOPK.ADD k", "")]
-    public Task Sketch_AfterALargeBatch_MatchesOneInMemory(string create, string add, string suffix)
-    {
-        string command = $"{add} {string.Join(' ', Enumerable.Range(0, 2000).Select(i => $"{i % 1000}{suffix}"))}";
-        string script = $"redis.call('FLUSHDB') redis.call('{create.Replace(" ", "', '", StringComparison.Ordinal)}') return redis.call(unpack(ARGV))";
-        return AssertSameAsync([create, command, "DUMP k", $"EVAL \"{script}\" 1 k {command}", "DUMP k"]);
-    }
-
     /// <summary>The keys are combined in groups, over several passes. The scores would show any change in the order of additions.</summary>
     [TestMethod]
     public async Task SetOperations_OnManyKeys_MatchThoseInMemory()
@@ -190,28 +126,6 @@ public sealed class SmallBudgetTests
             ids, runner.Run("XREADGROUP GROUP g c CLAIM 0 STREAMS b >").Split("\r\n").Where(static line => line.EndsWith("-1", StringComparison.Ordinal)).ToArray());
     }
 
-    [TestMethod]
-    public async Task Zadd_OfLargeMembers_RunsInSlices_WithTheSameResult()
-    {
-        await using KeyspaceRunner small = ModuleSet.Open(Small);
-        await using KeyspaceRunner large = ModuleSet.Open();
-        string padding = new('m', 10_000);
-        int round = 0;
-        foreach (string options in (string[])["XX", "CH", "NX", "GT CH", "XX LT CH"])
-        {
-            // Some members occur twice, with different scores.
-            round++;
-            string command = $"ZADD z {options} {string.Join(' ', Enumerable.Range(0, 60).Select(i => $"{i * round % 7} {(i % 45) + (5 * round)}{padding}"))}";
-            long entries = small.Keyspace.Statistics.JournalEntries;
-            foreach (string line in (string[])[command, "ZRANGE z 0 -1 WITHSCORES", "TTL z", "EXPIRE z 100"])
-            {
-                Assert.IsTrue(large.Run(line) == small.Run(line), $"{options}: {line[..5]}");
-            }
-
-            Assert.IsTrue(round != 2 || small.Keyspace.Statistics.JournalEntries > entries + 5);
-        }
-    }
-
     /// <summary>The undo steps of these keys no longer hold their old content.</summary>
     [TestMethod]
     [DataRow("DEL")]
@@ -263,20 +177,6 @@ public sealed class SmallBudgetTests
         await (withinCheckpoint ? runner.Keyspace.CheckpointAsync() : Task.CompletedTask);
         await runner.CrashAsync(withinCheckpoint);
         Assert.AreEqual("*2\r\n$1\r\n1\r\n$1\r\n2\r\n", runner.Run("HGETALL h"));
-    }
-
-    private static async Task AssertSameAsync(string[] commands)
-    {
-        await using KeyspaceRunner small = ModuleSet.Open(Small);
-        await using KeyspaceRunner large = ModuleSet.Open();
-        foreach ((int index, string command) in commands.Index())
-        {
-            string expected = large.Run(command);
-            Assert.DoesNotStartWith("-", expected);
-            Assert.IsTrue(expected == small.Run(command), $"command {index}");
-        }
-
-        Assert.IsGreaterThan(large.Keyspace.Statistics.JournalEntries, small.Keyspace.Statistics.JournalEntries, "Some command runs in slices.");
     }
 
     private static void Fill(KeyspaceRunner runner)

@@ -140,6 +140,28 @@ public sealed class WorkLimitTests : CommandTests
         Assert.StartsWith("*10000\r\n", Run($"TOPK.INCRBY k {Words(10_000, " 100")}"));
     }
 
+    [TestMethod]
+    public void CountMinMerge_OfARepeatedSource_ReadsItOnce()
+    {
+        Given("CMS.INITBYDIM a 1000000 8", "CMS.INITBYDIM b 1000000 8", $"CMS.INCRBY a {Words(1000, " 1")}");
+
+        // Reading it each time would take hours.
+        Assert.AreEqual("+OK\r\n", Send(["CMS.MERGE", "b", "100000", .. Enumerable.Repeat("a", 100_000)]));
+
+        Expect("*2\r\n:100000\r\n:0\r\n", "CMS.QUERY b 7 none");
+    }
+
+    [TestMethod]
+    public void DigestMerge_ThatRepeatsALargeSourceOften_IsRefused()
+    {
+        Given("TDIGEST.CREATE a COMPRESSION 10000", $"TDIGEST.ADD a {Words(50_000, "")}");
+
+        Assert.StartsWith("-ERR T-Digest: too much work", Send(["TDIGEST.MERGE", "b", "1000", .. Enumerable.Repeat("a", 1000)]));
+
+        Expect(":0\r\n", "EXISTS b");
+        Expect("+OK\r\n", "TDIGEST.MERGE b 3 a a a");
+    }
+
     private static string Words(int count, string suffix) =>
         string.Join(' ', Enumerable.Range(0, count).Select(number => number.ToString(CultureInfo.InvariantCulture) + suffix));
 

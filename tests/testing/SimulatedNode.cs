@@ -106,7 +106,7 @@ public sealed class SimulatedNode
 
     private static ProviderSettings DefaultsOf(IReadOnlyList<ProviderSetting> declared) => new(declared, new Dictionary<string, string>());
 
-    /// <summary>A command that runs in slices advances with the ticks.</summary>
+    /// <summary>A large result that is built in the background advances with the ticks.</summary>
     private RespValue Await(Task<RespValue> reply)
     {
         while (!reply.IsCompleted)

@@ -68,7 +68,7 @@ public sealed class SmallHeapTests
         Console.WriteLine($"{_refused} commands refused");
     }
 
-    /// <summary><c>SWAPDB</c> keeps them in memory. Without it they run in slices, and succeed.</summary>
+    /// <summary>By itself, the command builds its result in the background, and succeeds.</summary>
     [TestMethod]
     public async Task StoreInAScriptOrTransaction_MoreThanTheHeap_IsRefusedWithoutEffect()
     {
@@ -84,18 +84,14 @@ public sealed class SmallHeapTests
         client.Call("SET", "union", "old");
 
         const string Script = "redis.call('INCR', 'before') redis.pcall('SUNIONSTORE', 'union', 'set') redis.call('INCR', 'after')";
-        Assert.AreEqual(OutOfMemory, client.Call("EVAL", $"redis.call('SWAPDB', 2, 3) {Script}", "0").Text);
+        Assert.Contains("memory.writeLimit", client.Call("EVAL", Script, "0").Text!);
         client.Call("MULTI");
-        client.Call("SWAPDB", "2", "3");
         client.Call("INCR", "before");
         client.Call("SUNIONSTORE", "union", "set");
-        Assert.AreEqual(OutOfMemory, client.Call("EXEC").Text);
+        Assert.Contains("memory.writeLimit", client.Call("EXEC").Text!);
 
         Assert.AreEqual("old", client.Call("GET", "union").Text);
         Assert.AreEqual(0, client.Call("EXISTS", "before", "after").Integer);
-        Assert.IsFalse(client.Call("EVAL", Script, "0").IsError);
-        Assert.AreEqual(Members, client.Call("SCARD", "union").Integer);
-        Assert.AreEqual("1", client.Call("GET", "before").Text);
         Assert.AreEqual(Members, client.Call("SUNIONSTORE", "union", "set").Integer);
     }
 

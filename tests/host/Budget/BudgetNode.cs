@@ -29,13 +29,14 @@ internal sealed class BudgetNode : IAsyncDisposable
         [.. new DirectoryInfo(Path.Combine(PluginRoot.HostPlugins, "modules")).EnumerateDirectories().Select(module => module.Name)],
         [("MAREKVS_PLUGINS", PluginRoot.HostPlugins), .. settings]);
 
-    public static async Task<BudgetNode> StartAsync(string directory, long budget, LiveMemory memory, bool isCluster = false)
+    public static async Task<BudgetNode> StartAsync(
+        string directory, long budget, LiveMemory memory, bool isCluster = false, long writeLimit = 0)
     {
         (string, string)[] cluster = [("MAREKVS_CLUSTER", "gossip"), ("MAREKVS_GOSSIP_ADDR", "127.0.0.1:0"), ("MAREKVS_MESH_ADDR", "127.0.0.1:0")];
         TestNode node = Draw([
             ("MAREKVS_DATA_DIR", directory), ("MAREKVS_STORAGE", "rocksdb"), ("MAREKVS_MEMORY_MAX", $"{budget}"), ("MAREKVS_NODE_ID", "1"),
             ("MAREKVS_RESIDENT_ELEMENTS", "1024"), ("MAREKVS_SHARDS", "2"), ("MAREKVS_SCRUB_RECORDS", "0"),
-            ("MAREKVS_ENABLE_DEBUG_COMMAND", "yes"), .. isCluster ? cluster : [],
+            ("MAREKVS_ENABLE_DEBUG_COMMAND", "yes"), ("MAREKVS_WRITE_LIMIT", $"{writeLimit}"), .. isCluster ? cluster : [],
         ]);
         Assert.IsEmpty(node.Mistakes, string.Join('\n', node.Mistakes));
         AddSampling(node.Blueprint, memory);

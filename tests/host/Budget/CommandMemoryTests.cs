@@ -6,8 +6,9 @@ using Marekvs.Testing;
 
 namespace Marekvs.Host.Tests.Budget;
 
-/// <summary>No command needs memory in proportion to data that it does not return. Each runs against keys, and a database, of twelve
-/// times the memory budget.</summary>
+/// <summary>Reads, deletes and commands that build a result need no memory in proportion to data that they do not return.
+/// The write limit bounds the other writes. Each runs against keys, and a database, of twelve times the memory budget.
+/// </summary>
 [TestClass]
 [DoNotParallelize]
 public sealed class CommandMemoryTests
@@ -17,8 +18,10 @@ public sealed class CommandMemoryTests
     /// <summary>The budget, and buffers whose size is fixed.</summary>
     private const int ReadBound = 4 * Budget;
 
-    /// <summary>A long write also has a slice and a checkpoint in progress.</summary>
+    /// <summary>A write also has its changes, or a batch of its result, and a checkpoint in progress.</summary>
     private const int WriteBound = 8 * Budget;
+
+    private const int WriteLimit = 2 * Budget;
 
     private const string IsNotCaught = "stays within the bound";
 
@@ -74,11 +77,11 @@ public sealed class CommandMemoryTests
         CaseFile.Sections.Single(one => one.Name == section), Dataset.All.Single(data => data.Name == dataset), offends: false);
 
     /// <summary>The first holds what it reads in a list of its own. The second reads nothing and leaves one small key, so only its
-    /// undo steps and its journal entry are large. SWAPDB keeps it from running in slices.</summary>
+    /// undo steps and its journal entry are large. They run without a write limit.</summary>
     [TestMethod]
     [TestCategory(Tier.Extended)]
     [DataRow("local all = {} for i = 0, 299 do all[i] = redis.call('LINDEX', 'list', i) end return 1")]
-    [DataRow("redis.call('SWAPDB', 2, 3) for i = 0, 299 do redis.call('SET', 'new', ARGV[1]) end return 1")]
+    [DataRow("for i = 0, 299 do redis.call('SET', 'new', ARGV[1]) end return 1")]
     public Task Measurement_PlantedOffender_IsCaught(string script) =>
         CheckAsync(new("planted", [], [new($"EVAL \"{script}\" 0 #0", "1")]), Dataset.All[1], offends: true);
 
@@ -102,7 +105,8 @@ public sealed class CommandMemoryTests
         using var target = new TcpListener(IPAddress.Loopback, 0);
         target.Start();
         _ = AcceptMigrationsAsync(target, memory);
-        await using BudgetNode node = await BudgetNode.StartAsync(directory.Path, Budget, memory, section.Options.Contains("cluster"));
+        await using BudgetNode node = await BudgetNode.StartAsync(
+            directory.Path, Budget, memory, section.Options.Contains("cluster"), writeLimit: offends ? 0 : WriteLimit);
         List<string> failures = [];
         long bound = 0;
         foreach (CaseFile.Case one in section.Cases)

@@ -66,10 +66,10 @@ public sealed class TimeSeriesExchangeTests
         AssertSame(writer, reader);
     }
 
-    /// <summary>It splits, cuts and replaces more chunks than one slice holds.</summary>
+    /// <summary>It splits, cuts and replaces more chunks than the working memory holds.</summary>
     [TestMethod]
     [TestCategory(Tier.Integration)]
-    public async Task Replica_GetsAScriptThatRunsInSlices()
+    public async Task Replica_GetsALargeScript()
     {
         await using TestNode master = await TestNode.StartAsync(Modules);
         await using TestNode replica = await TestNode.StartAsync(Modules);
@@ -86,7 +86,7 @@ public sealed class TimeSeriesExchangeTests
             "for j = 1, 5 do redis.call('TS.ADD', 'raw', i * 1000 + j * 101, math.cos(i * j)) end end\" 0");
         await reader.CatchUpAsync(writer);
 
-        Assert.IsGreaterThan(before + 1, entries());
+        Assert.AreEqual(before + 1, entries());
         Assert.AreEqual("1", writer.Info("sync_full"));
         Assert.AreEqual(writer.Run(Reads[0]), reader.Run(Reads[0]));
     }

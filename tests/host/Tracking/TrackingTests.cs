@@ -29,17 +29,6 @@ public sealed class TrackingTests
     }
 
     [TestMethod]
-    public async Task Transaction_InSlices_InvalidatesWhatItHasRead_AfterTheReply()
-    {
-        await using TestNode node = await AclNode.StartAsync();
-        using RedisConnection client = Connect(node);
-        client.Run($"SADD large {string.Join(' ', Enumerable.Range(0, 20_000))}");
-        client.Run("CLIENT TRACKING ON");
-        Assert.AreEqual("*2\r\n_\r\n:1\r\n", RunAtOnce(client, "GET k", "COPY large copy"));
-        Assert.AreEqual(Invalidation("k"), client.ReadReply());
-    }
-
-    [TestMethod]
     public async Task Expiry_KeyThatWasRead_IsTold()
     {
         await using TestNode node = await AclNode.StartAsync();

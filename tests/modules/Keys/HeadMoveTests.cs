@@ -2,7 +2,7 @@ using System.Text;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Storage.Engine;
 using Marekvs.Testing;
-using static Marekvs.Modules.Tests.Keys.SlicedCopyTests;
+using static Marekvs.Modules.Tests.LargeKeys;
 
 namespace Marekvs.Modules.Tests.Keys;
 
@@ -23,7 +23,7 @@ public sealed class HeadMoveTests
     ];
 
     [TestMethod]
-    [DynamicData(nameof(Types), typeof(SlicedCopyTests))]
+    [DynamicData(nameof(Types), typeof(LargeKeys))]
     public async Task Rename_NeitherReadsNorJournalsElements(string fill)
     {
         await using KeyspaceRunner plain = ModuleSet.Open();

@@ -4,7 +4,7 @@ using Marekvs.Abstractions.Rdb;
 using Marekvs.Abstractions.Storage;
 using Marekvs.Storage.Engine;
 using Marekvs.Testing;
-using static Marekvs.Modules.Tests.Keys.SlicedCopyTests;
+using static Marekvs.Modules.Tests.LargeKeys;
 
 namespace Marekvs.Modules.Tests.Keys;
 

@@ -1,6 +1,6 @@
 using Marekvs.Testing;
 using Microsoft.Extensions.Time.Testing;
-using static Marekvs.Modules.Tests.Keys.SlicedCopyTests;
+using static Marekvs.Modules.Tests.LargeKeys;
 
 namespace Marekvs.Modules.Tests.Scripting;
 

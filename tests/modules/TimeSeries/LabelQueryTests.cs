@@ -41,18 +41,6 @@ public sealed class LabelQueryTests : IAsyncDisposable
     }
 
     [TestMethod]
-    public void Query_BesideACommandThatAsksForSlices_SeesTheTransaction()
-    {
-        _node.Given($"SADD large {string.Join(' ', Enumerable.Range(0, 20_000))}");
-        long entries = _node.Runner.Keyspace.Statistics.JournalEntries;
-
-        Assert.AreEqual("[1, 1, OK, [a, b, new]]", InTransaction("COPY large copy", "DEL c", "TS.CREATE new LABELS kind heat", "TS.QUERYINDEX kind=heat"));
-
-        Assert.IsGreaterThan(entries + 1, _node.Runner.Keyspace.Statistics.JournalEntries);
-        _node.Expect("[a, b, new]", "TS.QUERYINDEX kind=heat");
-    }
-
-    [TestMethod]
     public void Resp3_DescribesEachResult()
     {
         Assert.AreEqual("~1 $1 c ", Resp3("TS.QUERYINDEX kind=heat room="));

@@ -4,10 +4,10 @@ using Marekvs.Testing.Processes;
 
 namespace Marekvs.EndToEnd.Faults;
 
-/// <summary>A removal that runs in slices may use the disk's reserve for its redo file and its journal entries.</summary>
+/// <summary>A large removal may use the disk's reserve for its journal entries.</summary>
 [TestClass]
 [TestCategory(Tier.Extended)]
-public sealed class FullDiskSliceTests : IDisposable
+public sealed class FullDiskRemovalTests : IDisposable
 {
     private const int Elements = 60_000;
     private const int Left = 10;
@@ -48,16 +48,11 @@ public sealed class FullDiskSliceTests : IDisposable
         using RespClient client = node.Connect();
         await _nodes.Disk.FillToReserveAsync(client);
 
-        client.Send(Removal(remove));
+        Assert.AreEqual($":{Elements - Left}", SampleData.Answer(client.Call(Removal(remove))));
         if (crashes)
         {
-            await Eventually.HoldsAsync("it is committed", () => Directory.EnumerateFiles(_nodes.Disk.Path, "*.redo", SearchOption.AllDirectories).Any());
             node.Kill();
             await node.RestartAsync();
-        }
-        else
-        {
-            Assert.AreEqual($":{Elements - Left}", SampleData.Answer(client.Read()));
         }
 
         using RespClient reader = node.Connect();

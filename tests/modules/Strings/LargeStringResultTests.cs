@@ -2,13 +2,13 @@ using System.Text;
 using Marekvs.Abstractions.Records;
 using Marekvs.Storage.Engine;
 using Marekvs.Testing;
-using static Marekvs.Modules.Tests.Keys.SlicedCopyTests;
+using static Marekvs.Modules.Tests.LargeKeys;
 
 namespace Marekvs.Modules.Tests.Strings;
 
-/// <summary>Commands on strings that are too long for one journal entry.</summary>
+/// <summary>Results that are strings, and long enough to be built in the background.</summary>
 [TestClass]
-public sealed class SlicedStringTests
+public sealed class LargeStringResultTests
 {
     private static readonly RunnerSettings Stepped = new() { LargeKeyRecords = 64, RunsInline = true };
     private static readonly string Text = new Random(1).GetString("abcdefghijklmnopqrstuvwxyz", 300_001);
@@ -26,55 +26,57 @@ public sealed class SlicedStringTests
     [DataRow("BITOP AND b a sparse; BITOP OR c medium sparse counter none; BITOP NOT a a")]
     [DataRow("BITOP XOR a sparse a medium; BITOP ONE b a medium sparse counter; BITOP AND c a none")]
     [DataRow("BITOP DIFF b a medium sparse; BITOP DIFF1 c medium a sparse; BITOP ANDOR d a medium sparse")]
-    public async Task Commands_GiveTheSameAsInOneStep(string commands)
+    public async Task Commands_MatchSmallResults(string commands)
     {
         foreach (bool isUnloaded in (bool[])[false, true])
         {
             await using KeyspaceRunner plain = Open(new RunnerSettings());
-            await using KeyspaceRunner sliced = Open(Stepped with { RunsInline = false });
+            await using KeyspaceRunner node = Open(Stepped with { RunsInline = false });
             foreach (string command in commands.Split("; "))
             {
-                await (isUnloaded ? sliced.Keyspace.ReloadAsync() : Task.CompletedTask);
-                long entries = sliced.Keyspace.Statistics.JournalEntries;
-                Assert.AreEqual(plain.Run(command), sliced.Run(command), command);
-                Assert.IsGreaterThan(entries + 1, sliced.Keyspace.Statistics.JournalEntries, command);
+                await (isUnloaded ? node.Keyspace.ReloadAsync() : Task.CompletedTask);
+                long entries = node.Keyspace.Statistics.JournalEntries;
+                Assert.AreEqual(plain.Run(command), node.Run(command), command);
+                Assert.IsGreaterThan(entries + 1, node.Keyspace.Statistics.JournalEntries, command);
             }
 
-            CollectionAssert.AreEqual(plain.TakeEvents().ToArray(), sliced.TakeEvents().ToArray());
-            await sliced.CrashAsync();
-            AssertSameData(plain, sliced);
-            plain.Connection.Database = sliced.Connection.Database = 1;
-            AssertSameData(plain, sliced);
+            CollectionAssert.AreEqual(plain.TakeEvents().ToArray(), node.TakeEvents().ToArray());
+            await node.CrashAsync();
+            AssertSameData(plain, node);
+            plain.Connection.Database = node.Connection.Database = 1;
+            AssertSameData(plain, node);
         }
     }
 
     [TestMethod]
-    public async Task Transaction_OnPagedValues_GivesTheSameAsSlices()
+    public async Task Transaction_OnPagedValues_MatchesABackgroundBuild()
     {
         await using KeyspaceRunner node = Open(Stepped with { RunsInline = false });
-        node.Run("BITOP ONE sliced a medium sparse");
+        node.Run("BITOP ONE built a medium sparse");
         await node.Keyspace.ReloadAsync();
         node.Connection.RunTransaction([["BITOP", "ONE", "b", "a", "medium", "sparse"], ["RENAME", "b", "whole"]]);
-        Assert.IsTrue(node.Run("GET sliced") == node.Run("GET whole"));
+        Assert.IsTrue(node.Run("GET built") == node.Run("GET whole"));
     }
 
     [TestMethod]
-    public async Task Crash_AfterAnySlice_IsRolledForward()
+    public async Task Crash_AfterAnyStepOfAMove_LeavesTheKeyWholeInOneDatabase()
     {
-        for (int slices = 1; ; slices++)
+        for (int steps = 1; ; steps++)
         {
             await using KeyspaceRunner node = Open(Stepped);
-            bool hasEnded = Start(node, "MOVE a 1", slices).Reply is not null;
-            await (slices % 2 == 0 ? node.Keyspace.CheckpointAsync() : Task.CompletedTask);
+            bool hasEnded = Start(node, "MOVE a 1", steps).Reply is not null;
+            await (steps % 2 == 0 ? node.Keyspace.CheckpointAsync() : Task.CompletedTask);
             await node.CrashAsync();
 
-            Assert.AreEqual(":0\r\n", await FinishAsync(node, Start(node, "EXISTS a")));
+            bool isMoved = await FinishAsync(node, Start(node, "EXISTS a")) == ":0\r\n";
+            Assert.IsTrue(isMoved || !hasEnded);
             node.Connection.Database = 1;
-            Assert.IsTrue(Resp.Bulk(Text) == node.Run("GET a"), $"after {slices} slices");
+            Assert.AreEqual(Resp.Integer(isMoved ? 1 : 0), node.Run("EXISTS a"));
+            node.Connection.Database = isMoved ? 1 : 0;
+            Assert.IsTrue(Resp.Bulk(Text) == node.Run("GET a"), $"after {steps} steps");
             Assert.AreEqual(":5000\r\n", node.Run("TTL a"));
             if (hasEnded)
             {
-                Assert.IsGreaterThan(5, slices);
                 return;
             }
         }
@@ -117,7 +119,7 @@ public sealed class SlicedStringTests
 
         Assert.IsTrue(dump == node.Run("DUMP k"));
         Assert.IsInRange(noise.Length, noise.Length + (isCompressible ? 20_000 : 50), dump.Length);
-        Assert.AreEqual(Resp.Ok, node.Connection.RunArguments("RESTORE", "restored", "0", dump[(dump.IndexOf('\n') + 1)..^2]));
+        Assert.AreEqual(Resp.Ok, node.Connection.RunArguments("RESTORE", "restored", "0", PayloadOf(dump)));
         Assert.IsTrue(Resp.Bulk(value) == node.Run("GET restored"));
     }
 
