@@ -18,7 +18,7 @@ internal readonly record struct GroupBeginning(Dot Generation, StreamId Start, l
 {
     internal const int Bytes = 36;
 
-    /// <summary>When it was written under its key's present name. A rename in a cluster keeps the generation.</summary>
+    /// <summary>When it was written under its key's present name. In old data, the generation can be earlier.</summary>
     internal Stamp Written { get; private init; }
 
     /// <summary>The beginnings of a group, the earliest first; none when there is no such group.</summary>
