@@ -12,6 +12,7 @@ using Marekvs.Storage.Engine.Checkpoints;
 using Marekvs.Storage.Engine.Execution;
 using Marekvs.Storage.Engine.Export;
 using Marekvs.Storage.Engine.Extensions;
+using Marekvs.Storage.Engine.Jobs;
 using Marekvs.Storage.Engine.Journal;
 using Marekvs.Storage.Engine.Migration;
 using Marekvs.Storage.Engine.Redo;
@@ -62,12 +63,16 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
     private readonly NodeState _state;
     private readonly CheckpointRounds _rounds;
     private readonly ModuleRuntime _modules;
-    private readonly Upkeep _upkeep;
-    private readonly EvictionRounds _eviction;
+    private readonly Reaper _reaper;
+    private readonly QuietCollection _collection;
+    private readonly EvictionControl _eviction;
     private readonly JournalArchive? _archive;
     private readonly Task _whenFailed;
 
     private Task _incarnationSaved = Task.CompletedTask;
+
+    // During the replay of the journal, the end of the last entry that was applied.
+    private long? _replayed;
     private bool _disposed;
 
     /// <summary>Puts the parts together; nothing runs, and nothing is read yet.</summary>
@@ -93,12 +98,13 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         _remembered.Applied.Confine(options.Partitions);
         var clock = new HybridClock(time, _remembered.Applied.Newest);
         var times = new DeadlineClock(time, clock);
+        var jobs = new JobScheduler(options.RunsInline, logger);
         _data = new KeyspaceData(
-            types, clock, times, options.Shards, hashSeed, options.MemoryMax, options.ResidentElementsMax)
+            types, clock, times, options.Shards, hashSeed, options.MemoryMax, options.ResidentElementsMax, jobs)
         {
             Scratch = new ScratchFiles(options.JournalDirectory),
             Databases = new Databases(options.Databases),
-            RangeSweeps = new RangeSweeps
+            RangeSweeps = new RangeSweeps(jobs.Trims)
             {
                 Threshold = options.RangeTombstoneElements,
                 AreAvoided = options.AvoidsRangeTombstones,
@@ -152,10 +158,10 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         _sliced = new SlicedCommands(
             new SliceServices(_data, _context, _runner, journal, _waits.Backlog, _notifications, time, logger, options.RunsInline),
             options.JournalDirectory);
-        _eviction = new EvictionRounds(_data, _context, _runner, _sliced, _reader, new Random((int)hashSeed), logger);
-        var reaper = new Reaper(_data, _context, _reader, expiry, calls, commit, counts);
+        _eviction = new EvictionControl(_data, _context, _runner, _sliced, _reader, new Random((int)hashSeed));
+        _reaper = new Reaper(_data, _context, _reader, expiry, calls, commit);
         var sweeping = new EngineCall(_data, _context, _reader, _tombstones, _notifications, _refusals, locks, random);
-        _data.RangeSweeps.Sweeper = _trims = new RangeSweeper(_data, new SweepSlices(_data, _reader, _changes, sweeping), options, logger);
+        _trims = new RangeSweeper(_data, new SweepSlices(_data, _reader, _changes, sweeping));
 
         // Peers.
         ApplyLock applyLock = ApplyLock;
@@ -172,8 +178,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         var gate = new DigestGate(_data, _context, new RenamedTombstones(_data, _tombstones));
         var appliers = new Pool<EntryApplier>(() => new EntryApplier(
             _data, _context, locks, journal, _reader, _tombstones, _changes, watches, _waits.Memory, applyLock, gate, logger));
-        void checkpoint() => _rounds!.RunAsync(flush: false, CancellationToken.None).GetAwaiter().GetResult();
-        var deletes = new DeleteSweep(_data, _context, locks, _reader, _tombstones, _changes, _waits.Memory, applyLock, checkpoint);
+        var deletes = new DeleteSweep(_data, _context, locks, _reader, _tombstones, _changes, _waits.Memory, applyLock);
         _streams = new StreamTarget(_context, journal, gate, new BatchServices(
             _context, applyLock, cursors, overtaken, appliers, deletes, EntriesPerStep: options.RunsInline ? 1 : KeysAhead.Together)
         {
@@ -181,7 +186,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         });
         var chunks = new ChunkReader(_data, _reader);
         _exchange = new PartitionExchange(
-            _data, _context, locks, journal, _reader, chunks, _tombstones, _changes, watches, overtaken, _waits.Memory, applyLock, deletes, checkpoint);
+            _data, _context, locks, journal, _reader, chunks, _tombstones, _changes, watches, overtaken, _waits.Memory, applyLock, deletes);
         _copies = new KeyCopies(
             _data, _context, journal, _reader, chunks, _tombstones, _changes, _copyStamps, _notifications.Peers, overtaken, applyLock);
         var partitions = new PartitionSweeper(_data, _context, _remembered.Held, _reader, _tombstones, _changes, new SweepPace(_data, journal));
@@ -199,8 +204,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         // The store.
         _state = new NodeState(_data, _context, journal, _remembered, hashSeed, applyLock);
         var pace = new CheckpointPace(
-            options.CheckpointInterval, options.CheckpointIntervalUnderLoad, options.CheckpointBytes, options.SegmentBytes,
-            options.RunsInline);
+            options.CheckpointInterval, options.CheckpointIntervalUnderLoad, options.CheckpointBytes, options.SegmentBytes);
         _rounds = new CheckpointRounds(_data, store, journal, pace, time, _state, _tombstones, _waits.Memory, () => RetainedFrom);
         Backup = new KeyspaceBackup(store, journal, _rounds, locks, _sliced.Commits);
         Snapshots = new PartitionSnapshots(_context, store, journal, _rounds, _sliced.Commits, _exchange);
@@ -211,18 +215,42 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
             _data, _context, store, journal, _tombstones, _rounds, _exchange,
             () => Backup.Retained != long.MaxValue || _changes.Propagate is not null, applyLock);
         _whenFailed = Task.WhenAny(journal.WhenFailed, _rounds.WhenStoreFailed);
-        var flushes = new FlushSweeper(
-            _data, _context.Clears, _reader, _tombstones, _changes, options.RunsInline ? null : () => _rounds.RunAsync(flush: false, CancellationToken.None));
-        _data.Unswept.Sweeper = flushes;
+        var flushes = new FlushSweeper(_data, _context.Clears, _reader, _tombstones, _changes);
+        _data.Unswept.SweepKey = flushes.Sweep;
         _modules = new ModuleRuntime(
             options.Modules?.Extensions ?? [], _data, _context, _remembered.Held.All, store, _reader.Keys, _runner, _rounds, options.RunsInline, logger);
         options.Modules?.Attach(_modules);
-        var tasks = new UpkeepTasks(
-            flushes, _waits.Arrivals, _sweeper, garbage, partitions, _learner, reaper, _scrub, new StoreCache(_data, store, _runner), _modules,
-            _waits.Memory);
-        _upkeep = new Upkeep(
-            _data, _context, journal, _rounds, tasks, new QuietCollection(_data, journal, _rounds, options.Process, time), options.RunsInline,
-            logger);
+
+        // Background work.
+        var upkeep = new Upkeep(_data, _context, journal);
+        var cache = new StoreCache(_data, store, _runner);
+        _collection = new QuietCollection(_data, journal, _rounds, options.Process, time);
+        jobs.Trims.Add(_trims.SweepAll);
+        jobs.Flushes.Add(flushes.SweepAll);
+        jobs.Maintenance
+            .Add(journal.RetryPrepare)
+            .Add(_waits.Arrivals.RunAgain)
+            .Add(() => upkeep.Forget(_waits.Memory))
+            .Add(_sweeper.Sweep)
+            .Add(partitions.Sweep)
+            .Add(_learner.LearnIfDue)
+            .Add(() => upkeep.PackIdleKeys(cache))
+            .Add(_eviction.Review)
+            .Add(_reaper.StepAsync)
+            .Add(_modules.Tick)
+            .Add(garbage.Sweep)
+            .Add(_scrub.Work);
+        jobs.Checkpoints.Add(_rounds.RunDueAsync).Add(_rounds.ReclaimIfDue).Add(_rounds.HoldReserve);
+        jobs.ForcedCheckpoints.Add(ForceCheckpointAsync);
+        if (options.BackgroundWork)
+        {
+            var growth = new GrowthCollection();
+            jobs.AddWorker()
+                .Add(() => growth.Look(_data.EntryBytes))
+                .Add(() => _collection.Look(isBusy: _reaper.IsBehind))
+                .Add(() => upkeep.AdjustTicks(hasWork: _collection.IsDue || partitions.IsBusy));
+        }
+
         _data.Promotion.CollectYoung = options is { BackgroundWork: true, RunsInline: false } ? RemovalCollection.CollectOnPool : null;
         _sync = options.Sync;
         _syncer = new JournalSyncer(journal, SyncInterval);
@@ -241,8 +269,6 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
     IRecordKinds IReplica.Kinds => _data.Kinds;
 
     IKeyUsage IReplica.Usage => _eviction.Usage;
-
-    internal EvictionRounds EvictionRounds => _eviction;
 
     /// <inheritdoc/>
     public VersionVector Applied
@@ -339,8 +365,8 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
     /// <summary>Whether keys past their deadline are looked for; reading one always removes it.</summary>
     public bool ActiveExpiry
     {
-        get => _upkeep.ActiveExpiry;
-        set => _upkeep.ActiveExpiry = value;
+        get => _reaper.IsEnabled;
+        set => _reaper.IsEnabled = value;
     }
 
     /// <summary>Existing keys of the partitions held: copies of others are not counted.</summary>
@@ -470,9 +496,6 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
 
     /// <summary>What records hold that no reader sees.</summary>
     internal Tombstones Tombstones => _tombstones;
-
-    /// <summary>The work that the node does by itself.</summary>
-    internal Upkeep Upkeep => _upkeep;
 
     /// <summary>Opens the journal and the store and replays what the store lacks.</summary>
     /// <param name="options">Settings.</param>
@@ -612,8 +635,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
     public Task TickAsync()
     {
         _sliced.Tick();
-        _trims.Tick();
-        return _upkeep.RunAsync();
+        return _data.Jobs.TickAsync();
     }
 
     /// <inheritdoc/>
@@ -666,16 +688,14 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         }
 
         _disposed = true;
-        _upkeep.Dispose();
         await _modules.DisposeAsync().ConfigureAwait(false);
         _eviction.Dispose();
         await _sliced.DisposeAsync().ConfigureAwait(false);
 
         await using (_rounds.EndWithin(_options.CloseWithin).ConfigureAwait(false))
         {
-            await _trims.DisposeAsync().ConfigureAwait(false);
-            await _eviction.EndAsync().ConfigureAwait(false);
-            await _upkeep.EndAsync().ConfigureAwait(false);
+            await _data.Jobs.StopAsync().ConfigureAwait(false);
+            _collection.End();
             _state.IsClosing = true;
             try
             {
@@ -949,16 +969,15 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         long from = Math.Max((long)_store.Watermark, JournalSegment.HeaderBytes);
         long lastCheckpoint = from;
         long started = _time.GetTimestamp();
-        long replayed = from;
-        _trims.Checkpoint = () => _rounds.Run(replayed);
+        _replayed = from;
         new RangeJoins(_data, _context).Resume(_store, _reader);
         _journal.Read(from, (entry, end) =>
         {
             _trims.BeforeReplay(entry);
             recovery.Apply(entry, end - JournalEntry.Padded(entry.Length));
-            bool checksMemory = end / CheckEveryBytes != replayed / CheckEveryBytes;
+            bool checksMemory = end / CheckEveryBytes != _replayed / CheckEveryBytes;
             bool spillsDeletes = false;
-            if (end / ForgetEveryBytes != replayed / ForgetEveryBytes)
+            if (end / ForgetEveryBytes != _replayed / ForgetEveryBytes)
             {
                 // The part of the upkeep that frees memory.
                 _sweeper.SweepInReplay();
@@ -966,7 +985,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
                 spillsDeletes = _context.ForgetClears();
             }
 
-            replayed = end;
+            _replayed = end;
             _options.Opening?.Advance(end - from, _journal.End - from);
             if (end - lastCheckpoint > _options.CheckpointBytes || _data.Resets.NeedsCheckpoint || spillsDeletes ||
                 (checksMemory && _data.Memory.IsAnyExceeded()))
@@ -976,6 +995,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
                 lastCheckpoint = end;
             }
         });
+        _replayed = null;
         _rounds.BeginAt(from);
         if (recovery.Entries > 0)
         {
@@ -995,18 +1015,25 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
             _syncer.Begin();
         }
 
-        _trims.Checkpoint = () => _rounds.RunAsync(flush: false, CancellationToken.None).GetAwaiter().GetResult();
-        _trims.Begin();
-        _upkeep.Begin();
+        _data.Jobs.Begin(_options.BackgroundWork ? _time : null);
         if (_context.Cluster.IsAlone)
         {
             ResumeCommands();
         }
+    }
 
-        if (_options.BackgroundWork)
+    private async ValueTask<JobStatus> ForceCheckpointAsync()
+    {
+        if (_replayed is { } position)
         {
-            _upkeep.BeginTicking(_time);
+            _rounds.Run(position);
         }
+        else
+        {
+            await _rounds.RunAsync(flush: false, CancellationToken.None).ConfigureAwait(false);
+        }
+
+        return JobStatus.Idle;
     }
 
     /// <summary>What a backup needs of the journal, and peers and the archive, as far as it is kept for them at all.</summary>

@@ -16,11 +16,10 @@ public sealed class CheckpointRequestTests
         runner.Run("BAG.PUT b n v");
         store.HoldsCommits = true;
         runner.Keyspace.Data.Checkpoints.Ask();
-        Task slow = runner.Keyspace.Upkeep.CheckpointIfDueAsync();
+        Task slow = runner.Keyspace.Data.Jobs.Checkpoints.RunAsync();
         Assert.IsTrue(SpinWait.SpinUntil(() => store.IsHoldingCommit, TimeSpan.FromSeconds(30)));
 
-        runner.Keyspace.Data.Checkpoints.Ask();
-        await runner.Keyspace.Upkeep.CheckpointIfDueAsync();
+        runner.Keyspace.Data.Checkpoints.AskNow();
         long before = ThreadPool.CompletedWorkItemCount;
         for (int i = 0; i < Turns; i++)
         {

@@ -1,5 +1,6 @@
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Storage.Engine.Causality;
+using Marekvs.Storage.Engine.Jobs;
 using Marekvs.Storage.Engine.Resident;
 using Marekvs.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -22,10 +23,12 @@ public sealed class PresenceTests
         var time = new JumpingTimeProvider(DateTimeOffset.UnixEpoch);
         var clock = new HybridClock(time, Stamp.Zero);
         var types = new KeyTypeCatalog();
+        var jobs = new JobScheduler(isInline: true, NullLogger.Instance);
         var data = new KeyspaceData(
             types, clock, new DeadlineClock(time, clock), shards: 1, hashSeed: 1, memoryMax: 1 << 20,
-            residentElementsMax: 100)
+            residentElementsMax: 100, jobs)
         {
+            RangeSweeps = new RangeSweeps(jobs.Trims),
             Kinds = new KindsInUse(types, path: null, isNew: true, NullLogger.Instance),
         };
         var applied = new AppliedTable();

@@ -169,7 +169,7 @@ public sealed class WriteBackpressureTests : IDisposable
         runner.Advance(2000);
         _store.HoldsCommits = true;
         runner.Keyspace.Data.Checkpoints.Ask();
-        Task checkpoint = runner.Keyspace.Upkeep.CheckpointIfDueAsync();
+        Task checkpoint = runner.Keyspace.Data.Jobs.Checkpoints.RunAsync();
         for (int tick = 0; tick < 10; tick++)
         {
             await runner.Keyspace.TickAsync();

@@ -1,5 +1,6 @@
 using Marekvs.Abstractions.Storage;
 using Marekvs.Storage.Engine.Execution;
+using Marekvs.Storage.Engine.Jobs;
 using Marekvs.Storage.Engine.Journal;
 using Marekvs.Storage.Engine.Resident;
 
@@ -136,13 +137,13 @@ internal sealed class CheckpointRounds(
 
     /// <summary>Runs one if it is due.</summary>
     /// <exception cref="StorageException">The store failed; nothing is lost, the journal has it all.</exception>
-    public async Task RunDueAsync()
+    public async ValueTask<JobStatus> RunDueAsync()
     {
         if (journal.HasFailed)
         {
             // The store must not hold what the journal may lose. Whoever waits for memory is refused.
             waits.Resume();
-            return;
+            return JobStatus.Idle;
         }
 
         if (_reclaiming is { } reclaimed && !store.IsReclaiming)
@@ -192,6 +193,9 @@ internal sealed class CheckpointRounds(
                 _gate.Release();
             }
         }
+
+        // Another may have been asked for meanwhile.
+        return data.Checkpoints.IsPending && !data.Jobs.IsInline ? JobStatus.More : JobStatus.Idle;
     }
 
     /// <summary>Has the store free the space of deleted rows at intervals. <see cref="DiskRoom"/> hears only of clients' deletes, not of
@@ -234,7 +238,7 @@ internal sealed class CheckpointRounds(
         await _gate.WaitAsync(cancellation).ConfigureAwait(false);
         try
         {
-            Task round = pace.RunsInline ? RunTimed(flush) : Task.Run(() => RunTimed(flush), CancellationToken.None);
+            Task round = data.Jobs.IsInline ? RunTimed(flush) : Task.Run(() => RunTimed(flush), CancellationToken.None);
             await round.ConfigureAwait(false);
             data.Checkpoints.Complete();
         }
@@ -396,5 +400,4 @@ internal sealed class CheckpointRounds(
 /// <param name="IntervalUnderLoad">The same while much is written, if it is longer.</param>
 /// <param name="Bytes">Whenever this much journal was written since the last.</param>
 /// <param name="SegmentBytes">Bytes of a segment of the journal.</param>
-/// <param name="RunsInline">On the thread that asks for them, so that a simulation can be repeated.</param>
-internal sealed record CheckpointPace(TimeSpan Interval, TimeSpan IntervalUnderLoad, long Bytes, int SegmentBytes, bool RunsInline);
+internal sealed record CheckpointPace(TimeSpan Interval, TimeSpan IntervalUnderLoad, long Bytes, int SegmentBytes);

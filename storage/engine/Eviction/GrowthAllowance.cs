@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Marekvs.Storage.Engine.Jobs;
 
 namespace Marekvs.Storage.Engine.Eviction;
 
@@ -8,14 +9,11 @@ namespace Marekvs.Storage.Engine.Eviction;
 /// </summary>
 /// <remarks>Only growth is counted, so one comparison tells a write that it may go on. What was deleted, which keys are
 /// mere copies and who is to evict is the evictor's to find out.</remarks>
-internal sealed class GrowthAllowance
+internal sealed class GrowthAllowance(JobWorker evictor)
 {
     private long _spent;
     private long _granted;
     private long _askAt;
-
-    /// <summary>Wakes the evictor; locks of shards are held.</summary>
-    public Action Ask { get; set; } = static () => { };
 
     /// <summary>Writes that wait; each is told whether there is room.</summary>
     public ConcurrentQueue<Action<bool>> Waiting { get; } = new();
@@ -27,6 +25,9 @@ internal sealed class GrowthAllowance
     public long Granted => Volatile.Read(ref _granted);
 
     public bool IsExhausted => Spent > Granted;
+
+    /// <summary>Wakes the evictor; shard locks may be held.</summary>
+    public void Ask() => evictor.Wake();
 
     public void Spend(long bytes)
     {

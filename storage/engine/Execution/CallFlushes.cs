@@ -49,7 +49,7 @@ internal sealed class CallFlushes(EngineCall call, KeyspaceData data, CausalCont
     public bool AwaitsSweep(int space)
     {
         bool isUnswept = data.Unswept.HasIn(space);
-        call.Needs.Obstacle ??= isUnswept ? data.Unswept.Sweeper : null;
+        call.Needs.Obstacle ??= isUnswept ? data.Unswept : null;
         return isUnswept;
     }
 

@@ -3,17 +3,17 @@ using Marekvs.Abstractions.Records;
 using Marekvs.Abstractions.Resp;
 using Marekvs.Storage.Engine.Causality;
 using Marekvs.Storage.Engine.Eviction;
+using Marekvs.Storage.Engine.Jobs;
 using Marekvs.Storage.Engine.Resident;
 
 namespace Marekvs.Storage.Engine.Execution;
 
 /// <summary>Deletes keys while the data is beyond its bound, and tells the writes that wait whether there is room. It
 /// deletes as DEL does, so journal, peers, watches and tracking need know nothing of eviction.</summary>
-/// <remarks><c>evictInSlices</c> takes the database and name of a key that is too costly to delete in one call.
-/// <c>schedule</c> starts background work.</remarks>
+/// <remarks><c>evictInSlices</c> takes the database and name of a key that is too costly to delete in one call.</remarks>
 internal sealed class Evictor(
     KeyspaceData data, CausalContext context, CallRunner runner, VictimChoice choice, SharedUsage usage, LedgerTrimmer trimmer,
-    Func<int, byte[], Task<bool>> evictInSlices, Func<Action, Task> schedule)
+    Func<int, byte[], Task<bool>> evictInSlices)
 {
     private readonly EvictionPlan _plan =
         new(context.Presence.IsHere, partition => usage.IsInEvictingRegion && context.Cluster.Leads(partition));
@@ -28,41 +28,36 @@ internal sealed class Evictor(
 
     public long Evicted => Volatile.Read(ref _evicted);
 
-    /// <summary>Evicts until there is room, or nothing more can go.</summary>
+    /// <summary>Evicts a batch of keys. It is idle when there is room, or nothing more can go.</summary>
     /// <exception cref="Abstractions.Storage.StorageException">The store failed.</exception>
-    public async Task RunAsync()
+    public async ValueTask<JobStatus> StepAsync()
     {
+        bool hasMore = false;
         try
         {
-            do
-            {
-                usage.ApplyReports();
-                trimmer.Trim();
+            usage.ApplyReports();
+            trimmer.Trim();
 
-                // Before the survey, so that nobody is refused for what was deleted before it came.
-                while (data.Allowance.Waiting.TryDequeue(out Action<bool>? write))
-                {
-                    _waiting.Add(write);
-                }
+            // Before the survey, so that nobody is refused for what was deleted before it came.
+            while (data.Allowance.Waiting.TryDequeue(out Action<bool>? write))
+            {
+                _waiting.Add(write);
             }
-            while (data.Ledger is { } ledger && context.Cluster.IsServing() && await ScheduleStepAsync(ledger).ConfigureAwait(false));
+
+            hasMore = data.Ledger is { } ledger && context.Cluster.IsServing() && await EvictAsync(ledger).ConfigureAwait(false);
+            return hasMore ? JobStatus.More : JobStatus.Idle;
         }
         finally
         {
-            Resume(hasRoom: true);
+            if (!hasMore)
+            {
+                Resume(hasRoom: true);
+            }
         }
     }
 
-    /// <summary>A step that waits for the store ends on a reader thread. That must not keep the round, which lasts as long as writes come.</summary>
-    private async Task<bool> ScheduleStepAsync(KeyLedger ledger)
-    {
-        Task<bool>? step = null;
-        await schedule(() => step = StepAsync(ledger)).ConfigureAwait(false);
-        return await step!.ConfigureAwait(false);
-    }
-
     /// <returns>Whether there may be more to do.</returns>
-    private async Task<bool> StepAsync(KeyLedger ledger)
+    private async Task<bool> EvictAsync(KeyLedger ledger)
     {
         GrowthAllowance allowance = data.Allowance;
         (UsageMarks marks, long spent, bool isComplete) = (ledger.Marks, allowance.Spent, ledger.IsComplete);

@@ -1,6 +1,7 @@
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Records;
 using Marekvs.Storage.Engine.Causality;
+using Marekvs.Storage.Engine.Jobs;
 using Marekvs.Storage.Engine.Resident;
 
 namespace Marekvs.Storage.Engine.Execution;
@@ -17,10 +18,8 @@ namespace Marekvs.Storage.Engine.Execution;
 /// <param name="expiry">Removes a key.</param>
 /// <param name="calls">One call for each shard.</param>
 /// <param name="commit">Concludes what was read first.</param>
-/// <param name="counts">Counts what waits for the store.</param>
 internal sealed class Reaper(
-    KeyspaceData data, CausalContext context, ColdReader reader, Expiry expiry, EngineCall[] calls, CallCommit commit,
-    CallCounts counts)
+    KeyspaceData data, CausalContext context, ColdReader reader, Expiry expiry, EngineCall[] calls, CallCommit commit)
 {
     /// <summary>What goes while a lock is held, or is read from the store in one step.</summary>
     private const int BatchMax = 1000;
@@ -42,27 +41,23 @@ internal sealed class Reaper(
     // While it does, only a few deadline rows are read between scans, for other databases and for elements.
     private bool _scanPays;
 
+    /// <inheritdoc cref="Keyspace.ActiveExpiry"/>
+    public bool IsEnabled { get; set; } = true;
+
     /// <summary>Whether the last round has left keys in the store that are long overdue. At a quarter of the time, clients can write
-    /// them faster than they are removed.</summary>
+    /// them faster than they are removed, so the next round does not wait for a tick.</summary>
     public bool IsBehind { get; private set; }
 
     /// <summary>One round over everything due, in memory and in the store.</summary>
     /// <exception cref="Abstractions.Storage.StorageException">The store failed.</exception>
-    public async Task ReapDueAsync()
+    public ValueTask<JobStatus> StepAsync()
     {
-        bool isBehind = false;
-        try
-        {
-            isBehind = await RunRoundAsync(readsStore: !AwaitsCheckpoint()).ConfigureAwait(false);
-        }
-        finally
-        {
-            IsBehind = isBehind;
-        }
+        IsBehind = IsEnabled && RunRound(readsStore: !AwaitsCheckpoint());
+        return ValueTask.FromResult(IsBehind ? JobStatus.More : JobStatus.Idle);
     }
 
     /// <returns>See <see cref="IsBehind"/>.</returns>
-    private async Task<bool> RunRoundAsync(bool readsStore)
+    private bool RunRound(bool readsStore)
     {
         // Up to here every node has seen what might have prolonged a life.
         long now = context.ReapedThrough;
@@ -98,7 +93,7 @@ internal sealed class Reaper(
             for (long version = -1, batches = 0; readsStore && version != entry.Version && batches < PagedBatchesMax; batches++)
             {
                 version = entry.Version;
-                await ReapPagedAsync(shard, entry, now).ConfigureAwait(false);
+                ReapPaged(shard, entry, now);
             }
         }
 
@@ -248,28 +243,29 @@ internal sealed class Reaper(
     }
 
     /// <summary>Reaps elements of a paged collection, whose records have to be read first.</summary>
-    private async Task ReapPagedAsync(Shard shard, KeyEntry entry, long now)
+    private void ReapPaged(Shard shard, KeyEntry entry, long now)
     {
-        while (!TryReapPaged(shard, entry, now))
+        try
         {
-            await _ticket.WhenReady().ConfigureAwait(false);
-            if (_ticket.Supplies.Failure is { } failure)
+            while (TryReapPaged(shard, entry, now) is { } missing)
             {
-                _ticket.Finish();
-                throw failure;
+                reader.ReadAtOnce(missing);
             }
         }
-
-        _ticket.Finish();
+        finally
+        {
+            _ticket.Finish();
+        }
     }
 
-    private bool TryReapPaged(Shard shard, KeyEntry entry, long now)
+    /// <returns>What has to be read first; null when the batch is done.</returns>
+    private ColdRequest? TryReapPaged(Shard shard, KeyEntry entry, long now)
     {
         lock (shard.Lock)
         {
             if (entry.IsDropped || !(entry.Elements?.NextDeadline <= now))
             {
-                return true;
+                return null;
             }
 
             EngineCall call = calls[shard.Index];
@@ -278,14 +274,11 @@ internal sealed class Reaper(
             if (call.Needs.IsEmpty)
             {
                 commit.Conclude(call);
-                return true;
+                return null;
             }
 
             call.Effects.Undo();
-            _ticket.Park();
-            counts.AddParked(1);
-            reader.Ask(call.Needs.For(_ticket), next: []);
-            return false;
+            return call.Needs.For(_ticket);
         }
     }
 }

@@ -118,7 +118,7 @@ internal sealed class SweepSlices(KeyspaceData data, ColdReader reader, ChangeCo
         // An index leads to all leaves in turn. If most elements go, each leaf would be copied several times before it is empty.
         sweep.Uncompacted ??= isByIndex && !elements.IsPaged && 2 * sweep.Tombstone.Count > elements.CountOf(sweep.Kind.Tag) ? entry : null;
         int removed = Remove(sweep, entry, count);
-        (elements.Hidden, sweep.Remaining, sweep.Refusal) = (hidden, sweep.Remaining - removed, null);
+        (elements.Hidden, sweep.Remaining) = (hidden, sweep.Remaining - removed);
         if (elements.IsPaged && removed == count)
         {
             elements.ResidentRanges.Add(from, next ?? to);

@@ -58,8 +58,8 @@ public sealed class KeyspaceExport
         while (snapshot is null && Holds(partitions))
         {
             // The store has flushed keys and trimmed elements until they are swept.
-            _data.Unswept.Sweeper.SweepAllAsync().WaitAsync(cancellation).GetAwaiter().GetResult();
-            _data.RangeSweeps.FinishAll();
+            _data.Jobs.Flushes.Run(cancellation);
+            _data.Jobs.Trims.Run(cancellation);
             _rounds.RunAtOneMoment(AtOnce, () => snapshot?.Open(_store), cancellation);
         }
 

@@ -15,7 +15,7 @@ namespace Marekvs.Storage.Engine.Replication;
 /// entry for each. The locks are released in between, and <c>checkpoint</c> runs if memory is short.</remarks>
 internal sealed class ChunkJoins(
     KeyspaceData data, CausalContext context, ShardLocks locks, JournalLog journal, ColdReader reader, Tombstones tombstones,
-    ChangeCommit commit, PartitionWatches watches, MemoryWaits waits, ApplyLock applyLock, DeleteSweep deletes, Action checkpoint)
+    ChangeCommit commit, PartitionWatches watches, MemoryWaits waits, ApplyLock applyLock, DeleteSweep deletes)
 {
     /// <summary>Where this node has more than this in the range of a peer's chunk, it reads the store under the lock.</summary>
     private const int PreloadBytesMax = 4 * 1024 * 1024;
@@ -69,7 +69,7 @@ internal sealed class ChunkJoins(
 
         if (pausesRepair || (waits.HoldsPeers && mayWait && IsCachedPart(partition, chunks)))
         {
-            checkpoint();
+            data.Jobs.ForcedCheckpoints.Run();
         }
 
         _isContinued = false;
@@ -78,7 +78,7 @@ internal sealed class ChunkJoins(
         {
             if (waits.HoldsPeers)
             {
-                checkpoint();
+                data.Jobs.ForcedCheckpoints.Run();
             }
 
             _isContinued = true;

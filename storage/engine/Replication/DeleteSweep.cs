@@ -10,7 +10,7 @@ namespace Marekvs.Storage.Engine.Replication;
 /// They are not journaled. A checkpoint follows them, so a replay of the delete finds as little to remove as the join does.</remarks>
 internal sealed class DeleteSweep(
     KeyspaceData data, CausalContext context, ShardLocks locks, ColdReader reader, Tombstones tombstones, ChangeCommit commit,
-    MemoryWaits waits, ApplyLock applyLock, Action checkpoint)
+    MemoryWaits waits, ApplyLock applyLock)
 {
     private const int StepBytes = 64 * 1024;
 
@@ -33,7 +33,7 @@ internal sealed class DeleteSweep(
 
         if (hasSwept)
         {
-            checkpoint();
+            data.Jobs.ForcedCheckpoints.Run();
         }
     }
 
@@ -66,7 +66,7 @@ internal sealed class DeleteSweep(
 
             if (waits.HoldsPeers)
             {
-                checkpoint();
+                data.Jobs.ForcedCheckpoints.Run();
             }
         }
     }

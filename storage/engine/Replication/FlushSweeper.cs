@@ -1,8 +1,8 @@
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Crdt;
-using Marekvs.Abstractions.Storage;
 using Marekvs.Storage.Engine.Causality;
 using Marekvs.Storage.Engine.Execution;
+using Marekvs.Storage.Engine.Jobs;
 using Marekvs.Storage.Engine.Resident;
 
 namespace Marekvs.Storage.Engine.Replication;
@@ -16,25 +16,13 @@ namespace Marekvs.Storage.Engine.Replication;
 /// <param name="reader">Loads keys.</param>
 /// <param name="tombstones">The records that hold tombstones.</param>
 /// <param name="changes">Commits the removals.</param>
-/// <param name="checkpoint">Runs a checkpoint; null if all work runs on the calling thread, as in simulations.</param>
 internal sealed class FlushSweeper(
-    KeyspaceData data, PendingClears clears, ColdReader reader, Tombstones tombstones, ChangeCommit changes, Func<Task>? checkpoint) : IFlushSweeper
+    KeyspaceData data, PendingClears clears, ColdReader reader, Tombstones tombstones, ChangeCommit changes)
 {
     private const int BatchBytes = 32 * 1024;
 
     private readonly KeyRange _ranges = new(data, reader);
     private readonly Pool<CallEffects> _effects = new(() => new CallEffects(data, tombstones));
-    private readonly Lock _lock = new();
-    private Task _pass = Task.CompletedTask;
-    private volatile bool _isEnding;
-
-    public byte[]? Refusal => _isEnding || _pass.IsFaulted ? [.. "TRYAGAIN a flush could not be finished yet: see the log"u8] : null;
-
-    public void Park(IKeyWaiter call)
-    {
-        call.Park();
-        _ = SweepAllAsync().ContinueWith(_ => call.Resume(), CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
-    }
 
     public void Sweep(KeyEntry entry)
     {
@@ -46,85 +34,45 @@ internal sealed class FlushSweeper(
         }
     }
 
-    public Task SweepAllAsync()
-    {
-        lock (_lock)
-        {
-            if (_pass.IsCompleted && !_isEnding)
-            {
-                _pass = data.Unswept.IsEmpty ? Task.CompletedTask : checkpoint is null ? PassAsync() : Task.Run(PassAsync);
-            }
+    /// <summary>A pass over all unswept slices. A later flush may need another.</summary>
+    public IEnumerable<JobStatus> SweepAll() => data.Unswept.IsEmpty ? [] : data.Partitions.Spaces.SelectMany(
+        space => Enumerable.Range(0, Limits.Partitions).SelectMany(partition => Sweep(space, (ushort)partition)));
 
-            return _isEnding ? Task.FromException(new StorageException("The store is closing.")) : _pass;
-        }
-    }
-
-    /// <summary>Stops the running pass. The slices stay marked in the store.</summary>
-    public async Task EndAsync()
+    private IEnumerable<JobStatus> Sweep(int space, ushort partition)
     {
-        lock (_lock)
+        if (data.Partitions.Find(space, partition) is not { AwaitedFlush: > 0 and int flush } slice)
         {
-            _isEnding = true;
+            yield break;
         }
 
-        await _pass.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-    }
-
-    private async Task PassAsync()
-    {
-        foreach (int space in data.Partitions.Spaces)
+        Shard shard = data.ShardOf(partition);
+        foreach (PassedKey key in reader.Keys.Pass(space, partition).TakeWhile(_ => slice.AwaitedFlush == flush))
         {
-            for (ushort partition = 0; partition < Limits.Partitions && !_isEnding; partition++)
+            var supplies = new CallSupplies();
+            try
             {
-                if (data.Partitions.Find(space, partition) is { AwaitedFlush: > 0 and int flush } slice)
+                var sweep = new KeySweep(reader.LoadUnswept(new ColdKey(data.HashOf(key.Name), partition, key.Name), supplies));
+                for (bool hasMore = true; hasMore;)
                 {
-                    await SweepAsync(space, partition, slice, flush).ConfigureAwait(false);
+                    hasMore = Step(sweep);
+
+                    // In inline mode this may be the thread of a parked call, which still has its locks.
+                    yield return !data.Jobs.IsInline && IsFull(shard) && sweep.IsChanged ? JobStatus.Checkpoint : JobStatus.More;
                 }
             }
-        }
-    }
-
-    private async Task SweepAsync(int space, ushort partition, Slice slice, int flush)
-    {
-        Shard shard = data.ShardOf(partition);
-        foreach (PassedKey key in reader.Keys.Pass(space, partition))
-        {
-            if (_isEnding || slice.AwaitedFlush != flush)
+            finally
             {
-                return;
+                supplies.Release();
             }
-
-            await SweepAsync(shard, new ColdKey(data.HashOf(key.Name), partition, key.Name)).ConfigureAwait(false);
         }
 
         lock (shard.Lock)
         {
-            if (!_isEnding && slice.AwaitedFlush == flush)
+            if (slice.AwaitedFlush == flush)
             {
                 data.Unswept.Remove(slice);
                 shard.QueuePartition(partition);
             }
-        }
-    }
-
-    private async Task SweepAsync(Shard shard, ColdKey key)
-    {
-        var supplies = new CallSupplies();
-        try
-        {
-            var sweep = new KeySweep(reader.LoadUnswept(key, supplies));
-            for (bool hasMore = true; hasMore && !_isEnding;)
-            {
-                hasMore = Step(sweep);
-                if (checkpoint is not null && IsFull(shard) && sweep.IsChanged)
-                {
-                    await checkpoint().ConfigureAwait(false);
-                }
-            }
-        }
-        finally
-        {
-            supplies.Release();
         }
     }
 

@@ -360,8 +360,10 @@ internal sealed class KeyCopies(
     {
         try
         {
-            await data.Unswept.Sweeper.SweepAllAsync().ConfigureAwait(false);
-            listed.SetResult(await ListAsync(query, static () => { }).ConfigureAwait(false));
+            if (await data.Jobs.Flushes.RunAsync().ConfigureAwait(false) is null)
+            {
+                listed.SetResult(await ListAsync(query, static () => { }).ConfigureAwait(false));
+            }
         }
         finally
         {

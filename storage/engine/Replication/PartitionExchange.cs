@@ -15,13 +15,13 @@ namespace Marekvs.Storage.Engine.Replication;
 internal sealed class PartitionExchange(
     KeyspaceData data, CausalContext context, ShardLocks locks, JournalLog journal, ColdReader reader, ChunkReader chunks,
     Tombstones tombstones, ChangeCommit commit, PartitionWatches watches, OvertakenStreams overtaken, MemoryWaits waits, ApplyLock applyLock,
-    DeleteSweep deletes, Action checkpoint)
+    DeleteSweep deletes)
     : IPartitionStore
 {
     private static readonly ulong UntouchedRoot = XxHash3.HashToUInt64(new byte[Limits.DigestBuckets * sizeof(ulong)]);
 
     private readonly Pool<ChunkJoins> _joins =
-        new(() => new ChunkJoins(data, context, locks, journal, reader, tombstones, commit, watches, waits, applyLock, deletes, checkpoint));
+        new(() => new ChunkJoins(data, context, locks, journal, reader, tombstones, commit, watches, waits, applyLock, deletes));
 
     private readonly RemovalChunks _removals = new(data, context, reader);
     private readonly KeyPartLoader _parts = new(data, reader);

@@ -1,14 +1,13 @@
+using Marekvs.Storage.Engine.Jobs;
+
 namespace Marekvs.Storage.Engine.Resident;
 
 /// <summary>How whoever changes data asks for a checkpoint, and learns that one has passed.</summary>
-internal sealed class CheckpointRequests
+internal sealed class CheckpointRequests(JobWorker worker)
 {
     private int _isPending;
     private long _completed;
     private volatile bool _areFailing;
-
-    /// <summary>A checkpoint was asked for that should not wait for the next look at the clock.</summary>
-    public event Action? Urgent;
 
     /// <summary>Whether someone asked for a round that has not begun.</summary>
     public bool IsPending => Volatile.Read(ref _isPending) == 1;
@@ -25,7 +24,7 @@ internal sealed class CheckpointRequests
     public void AskNow()
     {
         Ask();
-        Urgent?.Invoke();
+        worker.Wake();
     }
 
     /// <summary>A round begins.</summary>

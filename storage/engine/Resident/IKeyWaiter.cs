@@ -25,6 +25,13 @@ internal interface IKeyWaiter
     /// <summary>Puts it aside until <see cref="Resume"/>.</summary>
     void Park();
 
+    /// <summary>Puts it aside until a task has completed.</summary>
+    sealed void ParkUntil(Task task)
+    {
+        Park();
+        _ = task.ContinueWith(_ => Resume(), default, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
+    }
+
     /// <summary>Lets it go on.</summary>
     void Resume();
 

@@ -3,6 +3,7 @@ using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
 using Marekvs.Abstractions.Storage;
 using Marekvs.Storage.Engine.Eviction;
+using Marekvs.Storage.Engine.Jobs;
 using Marekvs.Storage.Engine.Subscribers;
 
 namespace Marekvs.Storage.Engine.Resident;
@@ -22,16 +23,20 @@ internal sealed class KeyspaceData
     /// <param name="hashSeed">Orders the keys; the same as long as the store lives.</param>
     /// <param name="memoryMax">Bytes that resident data may take.</param>
     /// <param name="residentElementsMax">Elements up to which a collection is resident as a whole.</param>
+    /// <param name="jobs">Runs the background work.</param>
     public KeyspaceData(
         KeyTypeCatalog types, HybridClock clock, DeadlineClock times, int shards, ulong hashSeed, long memoryMax,
-        int residentElementsMax)
+        int residentElementsMax, JobScheduler jobs)
     {
+        Jobs = jobs;
+        Checkpoints = new CheckpointRequests(jobs.Checkpoints);
+        Allowance = new GrowthAllowance(jobs.Eviction);
         _hashSeed = (long)hashSeed;
         Types = types;
         ValuePages = new ValuePageRows(types, Objects, () => Room.PaceThread());
         Digests = new DigestSpill(() => Scratch!.Create(), () => Memory!.BytesMax);
         Partitions = new PartitionTable(clock, Digests);
-        Unswept = new UnsweptSlices(Partitions);
+        Unswept = new UnsweptSlices(Partitions, jobs.Flushes);
         ResidentElementsMax = residentElementsMax;
         Runs = RunRules.For(types, residentElementsMax);
         Shards = [.. Enumerable.Range(0, shards).Select(index => new Shard(index, Partitions, Indexes, types, _hashSeed, residentElementsMax))];
@@ -46,6 +51,8 @@ internal sealed class KeyspaceData
     }
 
     public KeyTypeCatalog Types { get; }
+
+    public JobScheduler Jobs { get; }
 
     /// <summary>Which record kinds may be written.</summary>
     public required KindsInUse Kinds { get; init; }
@@ -83,7 +90,7 @@ internal sealed class KeyspaceData
     }
 
     /// <summary>By how much the data may grow while there is a ledger.</summary>
-    public GrowthAllowance Allowance { get; } = new();
+    public GrowthAllowance Allowance { get; }
 
     /// <summary>Null unless a module subscribes to changes.</summary>
     public ChangeSubscriptions? Subscriptions { get; set; }
@@ -130,7 +137,7 @@ internal sealed class KeyspaceData
     public LargeKeyLimits LargeKeys { get; init; }
 
     /// <summary>Asks for a checkpoint.</summary>
-    public CheckpointRequests Checkpoints { get; } = new();
+    public CheckpointRequests Checkpoints { get; }
 
     /// <summary>Elements up to which a collection is resident as a whole.</summary>
     public int ResidentElementsMax { get; }
@@ -174,7 +181,7 @@ internal sealed class KeyspaceData
     public int NamedRemovalsMax => ResidentElementsMax / 16;
 
     /// <summary>Trimmed ranges whose elements have yet to be removed.</summary>
-    public RangeSweeps RangeSweeps { get; init; } = new();
+    public required RangeSweeps RangeSweeps { get; init; }
 
     /// <summary>How collections larger than memory are divided.</summary>
     public RunRules Runs { get; }

@@ -1,10 +1,11 @@
 using Marekvs.Abstractions.Records;
+using Marekvs.Storage.Engine.Jobs;
 
 namespace Marekvs.Storage.Engine.Resident;
 
 /// <summary>The range tombstones whose elements have yet to be removed. They are listed by name, so they outlast whatever happens to
 /// their keys in memory. A sweep is added and completed under the lock of its key.</summary>
-internal sealed class RangeSweeps
+internal sealed class RangeSweeps(JobWorker worker)
 {
     private readonly Lock _lock = new();
     private volatile RangeSweep[] _all = [];
@@ -17,8 +18,6 @@ internal sealed class RangeSweeps
 
     /// <inheritdoc cref="Abstractions.Limits.CounterTrimQuietMilliseconds"/>
     public int QuietMilliseconds { get; init; }
-
-    public IRangeSweeper Sweeper { private get; set; } = null!;
 
     public IReadOnlyList<RangeSweep> All => _all;
 
@@ -72,13 +71,13 @@ internal sealed class RangeSweeps
 
     public void Add(RangeSweep sweep, KeyEntry entry)
     {
-        sweep.Start(Sweeper, entry);
+        sweep.Start(worker, entry);
         lock (_lock)
         {
             _all = [.. _all, sweep];
         }
 
-        Sweeper.Wake(isAwaited: false);
+        worker.Wake();
     }
 
     public void Complete(RangeSweep sweep)
@@ -88,31 +87,22 @@ internal sealed class RangeSweeps
             _all = Array.FindAll(_all, other => other != sweep);
         }
 
-        sweep.Tombstone.IsSwept = true;
-        sweep.Pins.Release();
-        sweep.ResumeCalls();
+        sweep.End();
     }
 
-    /// <inheritdoc cref="IRangeSweeper.FinishAll"/>
-    public void FinishAll() => Sweeper.FinishAll();
-}
-
-/// <summary>Carries out <see cref="RangeSweeps"/>.</summary>
-internal interface IRangeSweeper
-{
-    /// <summary>There is a new sweep, or a call waits for one.</summary>
-    void Wake(bool isAwaited);
-
-    /// <summary>Completes the current sweeps on this thread, which holds no lock.</summary>
+    /// <summary>Waits until all sweeps are complete; no lock is held.</summary>
     /// <exception cref="Abstractions.Storage.StorageException">The store failed.</exception>
-    void FinishAll();
+    public void FinishAll() => worker.Run();
 }
 
 /// <summary>The progress of one range tombstone, guarded by the lock of its key.</summary>
 internal sealed class RangeSweep(ushort partition, byte[] name, RangeTombstone tombstone, RecordKind kind) : ICallObstacle
 {
-    private readonly List<IKeyWaiter> _calls = [];
-    private IRangeSweeper? _sweeper;
+    private static readonly byte[] Stalled =
+        [.. "TRYAGAIN removing a trimmed range of this key has failed and will be retried; see the log"u8];
+
+    private readonly TaskCompletionSource _ended = new();
+    private JobWorker? _worker;
 
     public ushort Partition => partition;
 
@@ -146,14 +136,21 @@ internal sealed class RangeSweep(ushort partition, byte[] name, RangeTombstone t
     public CallSupplies Pins { get; } = new();
 
     /// <summary>False until the call that wrote the tombstone has committed.</summary>
-    public bool IsStarted => _sweeper is not null;
+    public bool IsStarted => _worker is not null;
 
-    public byte[]? Refusal { get; set; }
+    public byte[]? Refusal => _worker?.HasFailed == true ? Stalled : null;
 
-    public void Start(IRangeSweeper sweeper, KeyEntry entry)
+    public void Start(JobWorker worker, KeyEntry entry)
     {
-        _sweeper = sweeper;
+        _worker = worker;
         Pins.Pin(entry);
+    }
+
+    public void End()
+    {
+        tombstone.IsSwept = true;
+        Pins.Release();
+        _ended.TrySetResult();
     }
 
     /// <summary>The rest of this sweep, for the key that its collection has moved to.</summary>
@@ -171,23 +168,8 @@ internal sealed class RangeSweep(ushort partition, byte[] name, RangeTombstone t
     public StoredElement Apply(StoredElement record) =>
         record.Suffix[0] == kind.Tag && tombstone.TryRemove(kind, record.Suffix, record.State, out RecordState left) ? record with { State = left } : record;
 
-    public void Park(IKeyWaiter call)
-    {
-        call.Park();
-        if (_sweeper is null)
-        {
-            // It was rolled back with the call.
-            call.Resume();
-            return;
-        }
-
-        _calls.Add(call);
-        _sweeper.Wake(isAwaited: true);
-    }
-
-    public void ResumeCalls()
-    {
-        _calls.ForEach(static call => call.Resume());
-        _calls.Clear();
-    }
+    /// <summary>A sweep that has not started was rolled back with the call. A run ends before the sweep if it fails.
+    /// </summary>
+    public void Park(IKeyWaiter call) =>
+        call.ParkUntil(_worker is null ? Task.CompletedTask : Task.WhenAny(_ended.Task, _worker.RunAsync()));
 }

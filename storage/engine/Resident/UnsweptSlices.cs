@@ -1,4 +1,5 @@
 using Marekvs.Abstractions.Records;
+using Marekvs.Storage.Engine.Jobs;
 
 namespace Marekvs.Storage.Engine.Resident;
 
@@ -6,12 +7,14 @@ namespace Marekvs.Storage.Engine.Resident;
 /// Tracks the slices that a flush could not drop, because they may hold concurrent writes. Their keys are <em>stale</em> until they have
 /// been swept. Readers treat a stale key like one on disk: <see cref="ColdReader.Load"/> sweeps it.
 /// </summary>
-internal sealed class UnsweptSlices(PartitionTable partitions)
+internal sealed class UnsweptSlices(PartitionTable partitions, JobWorker worker) : ICallObstacle
 {
     private int _count;
 
-    /// <summary>Set when the keyspace is assembled.</summary>
-    public IFlushSweeper Sweeper { get; set; } = null!;
+    /// <summary>Sweeps one stale key, for whoever loads it. Set when the keyspace is assembled.</summary>
+    public Action<KeyEntry> SweepKey { private get; set; } = null!;
+
+    public byte[]? Refusal => worker.HasFailed ? [.. "TRYAGAIN a flush could not be finished yet: see the log"u8] : null;
 
     public bool IsEmpty => Volatile.Read(ref _count) == 0;
 
@@ -36,12 +39,16 @@ internal sealed class UnsweptSlices(PartitionTable partitions)
 
     public bool HasIn(int space) => !IsEmpty && Array.Exists(partitions.SlicesIn(space), static slice => slice is { AwaitedFlush: > 0 });
 
-    /// <inheritdoc cref="IFlushSweeper.Sweep"/>
+    /// <summary>Parks a call until a pass over all unswept slices has ended.</summary>
+    public void Park(IKeyWaiter call) => call.ParkUntil(worker.RunAsync());
+
+    /// <summary>Sweeps a key if it is stale. It stays in memory, and no other key is unloaded.</summary>
+    /// <exception cref="Abstractions.Storage.StorageException">The store failed.</exception>
     public KeyEntry Sweep(KeyEntry entry)
     {
         if (Contains(StoredName.SpaceOf(entry.Name), entry.Partition))
         {
-            Sweeper.Sweep(entry);
+            SweepKey(entry);
         }
 
         return entry;

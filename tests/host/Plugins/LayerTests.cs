@@ -12,7 +12,7 @@ public sealed class LayerTests
     /// <summary>From the lowest to the highest; the last is the project's own directory, which puts the rest together.
     /// </summary>
     private static readonly string[][] Engine =
-        [["Journal"], ["Resident", "Eviction", "Subscribers"], ["Causality"], ["Execution"], ["Redo", "Replication"], ["Checkpoints"], ["Backups", "Export", "Extensions", "Migration"], [""]];
+        [["Jobs", "Journal"], ["Resident", "Eviction", "Subscribers"], ["Causality"], ["Execution"], ["Redo", "Replication"], ["Checkpoints"], ["Backups", "Export", "Extensions", "Migration"], [""]];
 
     private static readonly string[][] Gossip =
     [

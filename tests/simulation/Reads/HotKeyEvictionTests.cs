@@ -122,7 +122,7 @@ public sealed class HotKeyEvictionTests
         foreach (SimulatedNode node in cluster.Nodes)
         {
             node.Keyspace.Context.Cluster.Leads = partition => node.View.Owners.Of(partition)[0] == node.Number;
-            node.Keyspace.EvictionRounds.Schedule = action =>
+            node.Keyspace.Data.Jobs.Post = action =>
             {
                 var task = new Task(action);
                 work.Enqueue(task);

@@ -92,7 +92,7 @@ public sealed class SlicedDeleteTests
         long entries = keyspace.Statistics.JournalEntries;
         var work = new Queue<Task>();
         keyspace.Context.Cluster.Leads = static _ => true;
-        keyspace.EvictionRounds.Schedule = action =>
+        keyspace.Data.Jobs.Post = action =>
         {
             var task = new Task(action);
             work.Enqueue(task);

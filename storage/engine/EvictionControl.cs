@@ -2,26 +2,23 @@ using Marekvs.Abstractions;
 using Marekvs.Storage.Engine.Causality;
 using Marekvs.Storage.Engine.Eviction;
 using Marekvs.Storage.Engine.Execution;
+using Marekvs.Storage.Engine.Jobs;
 using Marekvs.Storage.Engine.Redo;
 using Marekvs.Storage.Engine.Resident;
-using Microsoft.Extensions.Logging;
 
 namespace Marekvs.Storage.Engine;
 
 /// <summary>Switches eviction on and off, and runs evictor and census when they are asked for. They run side by side: a
 /// census may take minutes, and writes wait for the evictor.</summary>
-internal sealed class EvictionRounds : IDisposable
+internal sealed class EvictionControl : IDisposable
 {
     private readonly KeyspaceData _data;
     private readonly CausalContext _context;
     private readonly Evictor _evictor;
-    private readonly BackgroundRounds _evictions;
-    private readonly BackgroundRounds _censuses;
     private readonly CancellationTokenSource _ending = new();
-    private int _isAsked;
 
-    public EvictionRounds(
-        KeyspaceData data, CausalContext context, CallRunner runner, SlicedCommands sliced, ColdReader reader, Random random, ILogger logger)
+    public EvictionControl(
+        KeyspaceData data, CausalContext context, CallRunner runner, SlicedCommands sliced, ColdReader reader, Random random)
     {
         (_data, _context) = (data, context);
         var sampler = new KeySampler(data, reader, random);
@@ -30,11 +27,10 @@ internal sealed class EvictionRounds : IDisposable
         CancellationToken ending = _ending.Token;
         _evictor = new Evictor(
             data, context, runner, new VictimChoice(sampler, stored, random), Usage, new LedgerTrimmer(data, sampler, stored, random),
-            (database, name) => SlicedEviction.RunAsync(sliced, database, name, ending), work => Schedule(work));
+            (database, name) => SlicedEviction.RunAsync(sliced, database, name, ending));
         var census = new KeyCensus(data, reader, context.Times);
-        _evictions = new BackgroundRounds(logger, EvictAsync);
-        _censuses = new BackgroundRounds(logger, () => Schedule(() => TakeCensus(census)));
-        data.Allowance.Ask = Ask;
+        JobWorker counting = data.Jobs.AddWorker(isPeriodic: false).Add(() => TakeCensus(census));
+        data.Jobs.Eviction.Add(() => StartCensus(counting)).Add(_evictor.StepAsync);
     }
 
     /// <summary>Set by one thread at a time.</summary>
@@ -52,9 +48,6 @@ internal sealed class EvictionRounds : IDisposable
 
     public SharedUsage Usage { get; }
 
-    /// <summary>Starts background work; a simulation runs it on its own thread.</summary>
-    public Func<Action, Task> Schedule { get; set; } = Task.Run;
-
     public long Evicted => _evictor.Evicted;
 
     /// <summary>What counts against the bound; 0 while nothing is counted.</summary>
@@ -62,17 +55,19 @@ internal sealed class EvictionRounds : IDisposable
         ? Enumerable.Range(0, Limits.Partitions).Sum(p => _context.Presence.IsHere((ushort)p) ? ledger[(ushort)p].Bytes : 0)
         : 0;
 
-    /// <summary>Ends with the rounds under way, which give up without a ledger.</summary>
-    public async Task EndAsync()
+    /// <summary>Partitions change hands, and the census finds more, though nothing is written.</summary>
+    public void Review()
     {
-        _data.Ledger = null;
-        await _evictions.EndAsync().ConfigureAwait(false);
-        await _censuses.EndAsync().ConfigureAwait(false);
+        if (_data.Ledger is not null)
+        {
+            _data.Allowance.Ask();
+        }
     }
 
-    /// <summary>From now on the evictor waits for no sliced command.</summary>
+    /// <summary>Makes the evictor and the census give up, and wait for no sliced command.</summary>
     public void Dispose()
     {
+        _data.Ledger = null;
         _ending.Cancel();
         _ending.Dispose();
     }
@@ -94,34 +89,15 @@ internal sealed class EvictionRounds : IDisposable
         }
 
         _data.Allowance.Revoke();
-        Ask();
+        _data.Allowance.Ask();
     }
 
-    private void Ask()
+    private void StartCensus(JobWorker counting)
     {
-        if (Interlocked.Exchange(ref _isAsked, 1) == 0)
-        {
-            _ = Schedule(() => _ = AnswerAsync());
-        }
-    }
-
-    private async Task AnswerAsync()
-    {
-        while (await _evictions.RunAsync().ConfigureAwait(false) && Volatile.Read(ref _isAsked) == 1)
-        {
-            // Asked again while that round was under way.
-        }
-    }
-
-    private Task EvictAsync()
-    {
-        Interlocked.Exchange(ref _isAsked, 0);
         if (_data.Ledger is { IsComplete: false })
         {
-            _ = _censuses.RunAsync();
+            counting.Wake();
         }
-
-        return _evictor.RunAsync();
     }
 
     private void TakeCensus(KeyCensus census)
@@ -129,7 +105,7 @@ internal sealed class EvictionRounds : IDisposable
         if (_data.Ledger is { } ledger)
         {
             census.Take(ledger);
-            Ask();
+            _data.Allowance.Ask();
         }
     }
 }
