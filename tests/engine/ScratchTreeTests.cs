@@ -1,4 +1,3 @@
-using Marekvs.Storage.Engine.Redo;
 
 namespace Marekvs.Storage.Engine.Tests;
 

@@ -4,7 +4,6 @@ using Marekvs.Abstractions.Storage;
 using Marekvs.Storage.Engine.Causality;
 using Marekvs.Storage.Engine.Checkpoints;
 using Marekvs.Storage.Engine.Journal;
-using Marekvs.Storage.Engine.Redo;
 using Marekvs.Storage.Engine.Replication;
 
 namespace Marekvs.Storage.Engine.Backups;

@@ -3,7 +3,6 @@ using Marekvs.Abstractions.Storage;
 using Marekvs.Storage.Engine.Checkpoints;
 using Marekvs.Storage.Engine.Execution;
 using Marekvs.Storage.Engine.Journal;
-using Marekvs.Storage.Engine.Redo;
 
 namespace Marekvs.Storage.Engine;
 

@@ -54,7 +54,8 @@ internal readonly ref struct CommandWork(CommandSpec command, CommandArgs args) 
     public Reply Run(EngineCall call, ISession session, RespWriter writer, CallRetry retry)
     {
         call.BeginCommand(command, _args);
-        (Reply reply, bool isLarge) = (Reply.None, false);
+        Reply reply = Reply.None;
+        bool isLarge = false;
         try
         {
             reply = call.Run(command, new CommandCall(command, _args, call, writer, session, retry));

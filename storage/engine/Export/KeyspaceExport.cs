@@ -4,7 +4,6 @@ using Marekvs.Storage.Engine.Causality;
 using Marekvs.Storage.Engine.Checkpoints;
 using Marekvs.Storage.Engine.Execution;
 using Marekvs.Storage.Engine.Export;
-using Marekvs.Storage.Engine.Redo;
 using Marekvs.Storage.Engine.Resident;
 
 namespace Marekvs.Storage.Engine;
@@ -50,8 +49,8 @@ public sealed class KeyspaceExport
         while (snapshot is null && Holds(partitions))
         {
             // The store has flushed keys and trimmed elements until they are swept.
-            _data.Unswept.Sweeper.SweepAllAsync().WaitAsync(cancellation).GetAwaiter().GetResult();
-            _data.RangeSweeps.FinishAll();
+            _data.Jobs.Flushes.Run(cancellation);
+            _data.Jobs.Trims.Run(cancellation);
             _rounds.RunAtOneMoment(AtOnce, () => snapshot?.Open(_store), cancellation);
         }
 

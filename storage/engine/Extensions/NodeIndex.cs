@@ -3,7 +3,6 @@ using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Hosting;
 using Marekvs.Abstractions.Records;
 using Marekvs.Storage.Engine.Execution;
-using Marekvs.Storage.Engine.Redo;
 using Marekvs.Storage.Engine.Subscribers;
 
 namespace Marekvs.Storage.Engine.Extensions;
@@ -44,17 +43,13 @@ internal sealed class NodeIndex(ChangeSubscriptions subscriptions, ChangeSubscri
 
     public HashSet<byte[]>? PendingKeys(KeyspaceCall call, out int space)
     {
-        if (call is StagedKeyspace staged)
-        {
-            int found = 0;
-            HashSet<byte[]> names = staged.Listing.WithWritten(live => PendingKeys(live, out found));
-            space = found;
-            return names;
-        }
-
         var running = (EngineCall)call;
         int own = space = StoredName.SpaceOf(running.NameOf([]));
-        List<byte[]> stored = [.. running.Effects.Touched.Where(entry => StoredName.SpaceOf(entry.Name) == own).Select(static entry => entry.Name)];
+        List<byte[]> stored =
+        [
+            .. running.Effects.Touched.Where(entry => !entry.IsHidden && StoredName.SpaceOf(entry.Name) == own)
+                .Select(static entry => entry.Name),
+        ];
         for (ushort partition = 0; partition < Limits.Partitions; partition++)
         {
             if (subscription.Find(space, partition)?.TryAddPendingKeys(stored) == false)
