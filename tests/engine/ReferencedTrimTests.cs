@@ -4,7 +4,7 @@ using Marekvs.Testing;
 
 namespace Marekvs.Storage.Engine.Tests;
 
-/// <summary>Commands that meet many pending entries of a stream release its lock in between, however much memory there is.</summary>
+/// <summary>Trims of a stream that have to respect many pending entries.</summary>
 [TestClass]
 [TestCategory(Tier.Integration)]
 public sealed class ReferencedTrimTests
@@ -17,45 +17,16 @@ public sealed class ReferencedTrimTests
     [DataRow("XADD k MAXLEN 23000 ACKED * f v", 23_000, 20_000)]
     [DataRow("XADD k MAXLEN 23000 ACKED 30000 f v", 23_000, 20_000)]
     [DataRow("XGROUP DELCONSUMER k g c", Entries, 0)]
-    public async Task Command_OverManyPendingEntries_ReleasesTheLock(string command, int length, int pending)
+    public async Task Command_OverManyPendingEntries_IsOneEntry(string command, int length, int pending)
     {
         await using Sites sites = Fill(pending: 20_000);
-        long acquisitions() => sites.A.Keyspace.Data.Shards.Sum(static shard => shard.Queue.Acquisitions);
-        long before = acquisitions();
+        long before = sites.A.Keyspace.Statistics.JournalEntries;
 
         sites.A.Run(command);
 
-        Assert.IsGreaterThan(20, acquisitions() - before);
+        Assert.AreEqual(before + 1, sites.A.Keyspace.Statistics.JournalEntries);
         Assert.AreEqual(Resp.Integer(length), sites.A.Run("XLEN k"));
         Assert.StartsWith($"*4\r\n:{pending}\r\n", sites.A.Run("XPENDING k g"));
-    }
-
-    /// <summary>Walking past them takes about 3 µs each on disk.</summary>
-    [TestMethod]
-    [DataRow(2000, false)]
-    [DataRow(2500, true)]
-    public async Task Trim_PastThousandsOfPendingEntries_ReleasesTheLock(int pending, bool releases)
-    {
-        await using Sites sites = Fill(pending);
-        sites.A.Run($"XGROUP SETID k g {pending}");
-        long acquisitions() => sites.A.Keyspace.Data.Shards.Sum(static shard => shard.Queue.Acquisitions);
-        long before = acquisitions();
-
-        Assert.AreEqual(Resp.Integer(0), sites.A.Run("XTRIM k MAXLEN 0 ACKED"));
-
-        Assert.AreEqual(releases, acquisitions() - before > 5);
-    }
-
-    [TestMethod]
-    public async Task Lrem_OfManyElements_ReleasesTheLockToo()
-    {
-        await using var sites = new Sites(1);
-        sites.A.Run($"RPUSH k kept {string.Join(' ', Enumerable.Repeat('x', Entries))}");
-
-        Assert.AreEqual(Resp.Integer(Entries), sites.A.Run("LREM k 0 x"));
-
-        Assert.IsGreaterThan(20, sites.A.Keyspace.Data.Shards.Sum(static shard => shard.Queue.Acquisitions));
-        Assert.AreEqual(Resp.Bulks("kept"), sites.A.Run("LRANGE k 0 -1"));
     }
 
     [TestMethod]
@@ -88,32 +59,6 @@ public sealed class ReferencedTrimTests
         Assert.AreEqual(Resp.Integer(0), sites.A.Run("XLEN k"));
     }
 
-    /// <summary>Without a tombstone, the range goes in many slices.</summary>
-    [TestMethod]
-    [DataRow(0, false)]
-    [DataRow(1, false)]
-    [DataRow(20, true)]
-    public async Task Trim_ThatIsInterrupted_IsCompletedByTheNextStart(int slices, bool lacksTombstones)
-    {
-        await using Sites sites = Fill(pending: 1, new RunnerSettings { RunsInline = true, AvoidsRangeTombstones = lacksTombstones });
-        sites.A.Run("XCLAIM k g c 0 12000 FORCE");
-        var call = new SteppedCall(sites.A, "XTRIM k MAXLEN 3 ACKED");
-        while (!call.Ticket.IsCommitted || slices-- > 0)
-        {
-            Assert.IsFalse(call.TryRun());
-            await call.WhenReady();
-        }
-
-        await sites.A.ReopenAsync();
-        while (Directory.GetFiles(sites.A.JournalDirectory, "*.redo").Length > 0)
-        {
-            await sites.A.Keyspace.TickAsync();
-        }
-
-        Assert.Contains($"entries-added\r\n:{Entries}\r", sites.A.Run("XINFO STREAM k"));
-        Assert.AreEqual(Resp.Integer(3) + Resp.Integer(0), sites.A.Run($"XDEL k 1 12000 {Entries}") + sites.A.Run("XLEN k"));
-    }
-
     [TestMethod]
     public async Task Runs_OfSeveralOrigins_EndAtPendingAndUnreadEntries()
     {
@@ -139,9 +84,9 @@ public sealed class ReferencedTrimTests
     }
 
     /// <summary>The group has read all entries, and the first are pending.</summary>
-    private static Sites Fill(int pending, RunnerSettings? settings = null)
+    private static Sites Fill(int pending)
     {
-        var sites = new Sites(1, settings);
+        var sites = new Sites(1);
         for (int id = 1; id <= Entries; id++)
         {
             sites.A.Run($"XADD k {id} f v");

@@ -180,6 +180,7 @@ public sealed class KeyspaceRunner : IAsyncDisposable
             PagesEagerly = _settings.PagesEagerly,
             ReaderThreads = _settings.ReaderThreads,
             LargeKeyRecords = _settings.LargeKeyRecords,
+            WriteLimit = _settings.WriteLimit,
             RangeTombstoneElements = _settings.RangeTombstoneElements,
             RunsInline = _settings.RunsInline,
             Room = _settings.HeapBytes is { } heapBytes ? new HeapRoom(heapBytes, () => Keyspace is null ? 0 : ResidentBytes, static () => { }, Time) : HeapRoom.OfProcess,
@@ -187,7 +188,6 @@ public sealed class KeyspaceRunner : IAsyncDisposable
             SubkeySink = RecordSubkeys,
             Cluster = Cluster,
             Modules = _settings.Modules,
-            AvoidsRangeTombstones = _settings.AvoidsRangeTombstones,
         };
         var keyspace = Keyspace.Open(options, _store, Modules.Types, Time, new Random(1), NullLogger.Instance);
         keyspace.EnabledEvents =
@@ -266,8 +266,11 @@ public sealed record RunnerSettings(
     /// <summary>Whether every collection is loaded as paged, however small.</summary>
     public bool PagesEagerly { get; init; }
 
-    /// <summary>Records above which a collection is rewritten in slices.</summary>
+    /// <summary>Records above which a result is built hidden.</summary>
     public int? LargeKeyRecords { get; init; }
+
+    /// <summary>See <see cref="KeyspaceOptions.WriteLimit"/>.</summary>
+    public long WriteLimit { get; init; } = KeyspaceOptions.DefaultWriteLimit;
 
     /// <summary>Elements from which a trim is written as a range tombstone.</summary>
     public int RangeTombstoneElements { get; init; } = Limits.RangeTombstoneElementsMin;
@@ -280,9 +283,6 @@ public sealed record RunnerSettings(
 
     /// <summary>No collection counts as small, so the store has a row for each element.</summary>
     public static RunnerSettings RowForEach => new(ResidentElementsMax: 0);
-
-    /// <summary>Whether every trim removes its elements one by one.</summary>
-    public bool AvoidsRangeTombstones { get; init; }
 
     /// <summary>See <see cref="KeyspaceOptions.IsArchived"/>.</summary>
     public bool IsArchived { get; init; }

@@ -142,7 +142,6 @@ internal sealed class SimulatedNode : IDisposable
             SentWholeBytes = _options.SentWholeBytes,
             SplitsEveryEntry = _options.SplitsEveryEntry,
             RangeTombstoneElements = _options.RangeTombstoneElements,
-            CounterTrimQuietMilliseconds = int.MinValue,
             PacksEagerly = Number % 2 == 0,
             Cluster = cluster,
             Modules = Modules,
@@ -453,7 +452,6 @@ internal sealed class SimulatedNode : IDisposable
     private TemporaryDirectory CopyJournal(long synced)
     {
         var copy = TemporaryDirectory.InMemory();
-        Array.ForEach(Directory.GetFiles(_directory.Path, "*.redo"), path => File.Copy(path, copy.Combine(Path.GetFileName(path))));
         foreach (string path in Directory.GetFiles(_directory.Path, "*.journal"))
         {
             byte[] bytes = File.ReadAllBytes(path);

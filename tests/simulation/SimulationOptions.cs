@@ -58,7 +58,7 @@ internal sealed record SimulationOptions
     /// <summary>Whether clients flush in any case; otherwise they do in one seed of four.</summary>
     public bool HasFlushes { get; init; }
 
-    /// <summary>Records above which a collection is rewritten in slices.</summary>
+    /// <summary>Records above which a result is built hidden.</summary>
     public int? LargeKeyRecords { get; init; }
 
     /// <summary>Bytes above which repair sends a value in parts.</summary>

@@ -39,7 +39,7 @@ public sealed class SimulationTests
         ["series"] = SimulationOptions.WithSeries,
         ["vectors"] = static seed => SimulationOptions.From(seed) with { Families = Workload.Vectors },
         ["sketches"] = static seed => SimulationOptions.From(seed) with { Families = Workload.Sketches, LargeKeyRecords = seed % 3 == 0 ? 1 : null },
-        ["slices"] = static seed => SimulationOptions.From(seed) with { LargeKeyRecords = 1 },
+        ["builds"] = static seed => SimulationOptions.From(seed) with { LargeKeyRecords = 1 },
         ["split-entries"] = static seed => SimulationOptions.From(seed) with { SplitsEveryEntry = true, LargeKeyRecords = 16, HasFlushes = seed % 4 == 0 },
         ["paged-lists"] = SimulationOptions.WithPagedKeyLists,
         ["stored-deletes"] = static seed => (seed % 2 == 0 ? SimulationOptions.WithNewcomers(seed) : SimulationOptions.From(seed)) with { PendingDeleteBytesMax = 0 },
@@ -51,7 +51,6 @@ public sealed class SimulationTests
             (seed % 2 == 0 ? SimulationOptions.WithNewcomers(seed) : SimulationOptions.From(seed)) with { InterruptsCheckpoints = true },
         ["renames"] = static seed => SimulationOptions.From(seed) with { Families = Workload.Renames, LargeKeyRecords = 1, RangeTombstoneElements = 2 },
         ["trims"] = static seed => SimulationOptions.From(seed) with { Families = Workload.Trims, RangeTombstoneElements = 1 },
-        ["sliced-trims"] = static seed => SimulationOptions.From(seed) with { Families = Workload.Trims, LargeKeyRecords = 1 },
         ["flushes"] = static seed => (seed % 4 == 0 ? SimulationOptions.StreamsAlone(seed) : SimulationOptions.From(seed)) with { HasFlushes = true },
         ["patches"] = SimulationOptions.WithPatches,
         ["parts"] = SimulationOptions.WithValueParts,
@@ -88,7 +87,7 @@ public sealed class SimulationTests
         RunMany(Seeds.Parse(Environment.GetEnvironmentVariable(SeedsVariable) ?? $"{FamilySeeds}"), "sketches");
 
     [TestMethod]
-    public void SlicedCommands_ManySeeds_Converge() => RunMany((1, FamilySeeds), "slices");
+    public void HiddenResults_ManySeeds_Converge() => RunMany((1, FamilySeeds), "builds");
 
     [TestMethod]
     public void EntriesAppliedInParts_ManySeeds_ConvergeAndLoseNothing() =>
@@ -100,9 +99,6 @@ public sealed class SimulationTests
 
     [TestMethod]
     public void RangeTombstones_ManySeeds_ConvergeAndLoseNothing() => RunMany((1, StreamSeeds), "trims");
-
-    [TestMethod]
-    public void SlicedTrims_ManySeeds_ConvergeAndLoseNothing() => RunMany((1, FamilySeeds), "sliced-trims");
 
     [TestMethod]
     public void Flushes_ManySeeds_SpareConcurrentWrites() =>

@@ -116,7 +116,7 @@ public sealed class PagedValueReplicationTests : IAsyncDisposable
     }
 
     [TestMethod]
-    public async Task SlicedCommand_WhoseSourceIsReplaced_StartsAgain()
+    public async Task Build_WhoseSourceIsReplaced_StartsAgain()
     {
         _sites.A.Run($"SET k {Large}");
         await ConvergeAsync(isRepaired: false);
@@ -124,10 +124,7 @@ public sealed class PagedValueReplicationTests : IAsyncDisposable
         var command = new CommandSpec("ENDS", 2, CommandFlags.Write, KeySpec.One, (in CommandCall call) =>
         {
             Key key = call.Open(call.Args[1]);
-            if (call.Keyspace.TryRunInSlices())
-            {
-                return Reply.None;
-            }
+            key.Replace().Expect(1, int.MaxValue);
 
             byte first = key.ReadPart(key.Type!.Kind, 0, 1)[0];
             Sites.Pull(_sites.A, _sites.B);

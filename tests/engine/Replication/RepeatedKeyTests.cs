@@ -102,24 +102,6 @@ public sealed class RepeatedKeyTests
         sites.AssertAll(":400\r\n", $"LLEN {Key}2");
     }
 
-    [TestMethod]
-    [TestCategory(Tier.Integration)]
-    [DataRow(false)]
-    [DataRow(true)]
-    public async Task CounterResets_WhoseRowsExceedTheHeap_AreSliced(bool isInTransaction)
-    {
-        await using var sites = new Sites(1, new RunnerSettings(MemoryMax: 1 << 20) { HeapBytes = 4 << 20 });
-        string[] fields = [.. Enumerable.Range(0, 1500).Select(static field => $"{field}")];
-        Array.ForEach(fields, field => sites.A.Run($"HINCRBY {Key} {field} 1"));
-        long entries = sites.A.Keyspace.Statistics.JournalEntries;
-
-        string reply = isInTransaction ? sites.A.Connection.RunTransaction([["HDEL", Key, .. fields]]) : sites.A.Run($"HDEL {Key} {string.Join(' ', fields)}");
-
-        Assert.AreEqual(isInTransaction ? "*1\r\n:1500\r\n" : ":1500\r\n", reply);
-        Assert.IsGreaterThan(entries + 5, sites.A.Keyspace.Statistics.JournalEntries);
-        Assert.AreEqual(":0\r\n", sites.A.Run($"HLEN {Key}"));
-    }
-
     private static string ReadSecondKey(string body)
     {
         var records = new JournalEntry.RecordEnumerator(Convert.FromHexString(body), count: 2);

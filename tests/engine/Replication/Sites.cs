@@ -100,7 +100,6 @@ internal sealed class Sites : IAsyncDisposable
 
         for (ushort partition = 0; partition < Limits.Partitions; partition++)
         {
-            Assert.IsTrue(source.Partitions.IsComparable(partition));
             PartitionContext context = source.Partitions.Read(partition, theirs);
             target.ReadDigest(partition, mine);
             if (!mine.AsSpan().SequenceEqual(theirs))

@@ -65,15 +65,15 @@ internal sealed class SteppedClient(SimulatedNode node)
         return _execute is null;
     }
 
-    /// <summary>The same, but a command that runs in slices is left to the node's ticks.</summary>
-    public bool GoOnUntilSliced()
+    /// <summary>The same, but a command that builds a large result is left to the node's ticks.</summary>
+    public bool GoOnUntilBuilding()
     {
-        while (_execute is not null && !Ticket.IsSliced && TryEnd(Ticket.WhenReady()))
+        while (_execute is not null && !Ticket.IsBuilding && TryEnd(Ticket.WhenReady()))
         {
             Execute();
         }
 
-        return _execute is null || Ticket.IsSliced;
+        return _execute is null || Ticket.IsBuilding;
     }
 
     /// <summary>Runs the call once more; it must be ready.</summary>

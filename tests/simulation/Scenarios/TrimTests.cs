@@ -1,5 +1,3 @@
-using Marekvs.Abstractions.Records;
-
 namespace Marekvs.Simulation.Tests.Scenarios;
 
 /// <summary>A range tombstone removes what its writer had seen, however it arrives.</summary>
@@ -33,7 +31,7 @@ public sealed class TrimTests
     [DataRow(Delivery.Stream)]
     [DataRow(Delivery.Exchange)]
     [DataRow(Delivery.Unreliable)]
-    public void TrimOfOwnCounters_WithConcurrentWrites_MergesAsRemovalsByNameDo(Delivery delivery)
+    public void TrimOfCounters_KeepsConcurrentIncrements(Delivery delivery)
     {
         using var cluster = new ScenarioCluster(delivery, static options => options with { RangeTombstoneElements = 2 });
         cluster.Run(cluster.A, "ZADD z 1 a 2 b 3 c 4 d 5 e", "ZINCRBY z 1 a", "ZINCRBY z 1 b", "ZINCRBY z 1 c", "ZINCRBY z 10 d");
@@ -41,30 +39,11 @@ public sealed class TrimTests
         cluster.Cut(cluster.B);
         cluster.Run(cluster.B, "ZINCRBY z 20 a", "ZADD z 3 b", "ZINCRBY z -10 d");
         Assert.AreEqual("4", ScenarioCluster.Answer(cluster.A, "ZREMRANGEBYSCORE z 0 9"));
-        Assert.IsFalse(cluster.A.Replica.Partitions.IsComparable(KeyAddress.PartitionOf("z"u8)));
         cluster.Run(cluster.A, "ZINCRBY z 1 c");
         cluster.Meet();
         cluster.Agree();
 
         cluster.Expect("ZRANGE z 0 -1 WITHSCORES", "c 1 b 3 d 4 a 20");
-        cluster.Check();
-    }
-
-    /// <summary>The writer's digest shows the trim only as it is swept, so the replica must not take it for its own version until then.</summary>
-    [TestMethod]
-    public void TrimOfOwnCounters_ThatAReplicaRefuses_IsRepairedAfterItsSweep()
-    {
-        using var cluster = new ScenarioCluster(Delivery.Stream, static options => options with { RangeTombstoneElements = 8 });
-        cluster.Run(cluster.A, [.. Enumerable.Range(1, 100).Select(static i => $"ZINCRBY z {i} m{i}")]);
-        cluster.Agree();
-        Assert.AreEqual("1", ScenarioCluster.Answer(cluster.B, "ZADD z 900 new"));
-        Assert.AreEqual("99", ScenarioCluster.Answer(cluster.A, "ZREMRANGEBYSCORE z 0 99"));
-
-        cluster.Wait(2000);
-        Assert.AreEqual("2 101 2", string.Join(' ', cluster.Nodes.Select(static node => ScenarioCluster.Answer(node, "ZCARD z"))));
-        cluster.Agree();
-
-        cluster.Expect("ZRANGE z 0 -1 WITHSCORES", "m100 100 new 900");
         cluster.Check();
     }
 }

@@ -4,9 +4,6 @@ namespace Marekvs.Simulation.Tests.Workloads;
 /// <remarks>An element can be there under several dots, so the oracle is not told what a node showed.</remarks>
 internal sealed class RenameFamily(ElementFamily elements) : Family(elements.Name)
 {
-    /// <summary>Whether it renames only in transactions, because a copy would otherwise run in slices, which the oracle does not model.</summary>
-    public bool IsOftenCopied { get; init; }
-
     public override IEnumerable<string> Keys => base.Keys.Select(key => $"{{{Name}}}{key}");
 
     public override void Step(Client client, string key)
@@ -14,7 +11,7 @@ internal sealed class RenameFamily(ElementFamily elements) : Family(elements.Nam
         string other = Keys.ElementAt(client.Random.Next(3));
         string[] shown = [.. elements.Show(client.Node, key)];
         int chance = client.IsInTransaction || shown.Length == 0 || other == key ? 100 : client.Random.Next(100);
-        if (chance < (IsOftenCopied ? 20 : 5))
+        if (chance < 5)
         {
             client.RunTogether([() => client.Run(_ => NoteRename(client, key, other, shown), "RENAME", key, other), () => Add(client, key)]);
         }

@@ -194,10 +194,7 @@ internal sealed class Workload(Random random, Oracle oracle, Action<string> trac
             Remove = static (key, element) => ["ZREM", key, element],
             List = static key => ["ZRANGE", key, "0", "-1"],
             Count = "ZCARD",
-        })
-        {
-            IsOftenCopied = true,
-        },
+        }),
         new MixedFamily(
             "{c}moved", "ZINCRBY K 1 a; ZINCRBY K 0.5 b; ZINCRBY K 2 U", "ZINCRBY K 1 a; ZADD K 1 b 2 U; ZINCRBY K 1 b; RENAME K L", "ZINCRBY K 3 a", "ZREM K a",
             "DEL K", "RENAME K L", "RENAME K L", "RENAME K L; ZINCRBY L 1 a"),

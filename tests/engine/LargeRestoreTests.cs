@@ -5,14 +5,13 @@ using Marekvs.Abstractions.Modules;
 using Marekvs.Abstractions.Rdb;
 using Marekvs.Abstractions.Records;
 using Marekvs.Modules.Keys;
-using Marekvs.Modules.Zsets;
 using Marekvs.Testing;
 
 namespace Marekvs.Storage.Engine.Tests;
 
-/// <summary>RESTORE runs in slices when it replaces many counters in a cluster. A module's RDB reader must not notice that.</summary>
+/// <summary>RESTORE builds a large key hidden, in batches. A module's RDB reader must not notice that.</summary>
 [TestClass]
-public sealed class SlicedRestoreTests
+public sealed class LargeRestoreTests
 {
     [TestMethod]
     [DataRow(ElementOrder.ByName)]
@@ -20,22 +19,20 @@ public sealed class SlicedRestoreTests
     public async Task Reader_ThatReadsItsOwnWrites_SeesWhatItSeesInOneStep(ElementOrder order)
     {
         var module = new CuriousModule(order);
-        await using var runner = new KeyspaceRunner(new RunnerSettings(MemoryMax: 1024 * 1024), new SortedStore(), module, new KeysModule(), new ZsetsModule());
-        runner.Cluster.IsAlone = false;
-        Enumerable.Range(0, 1000).ToList().ForEach(member => runner.Run($"ZINCRBY counters 1 {member}"));
+        await using var runner = new KeyspaceRunner(new RunnerSettings(), new SortedStore(), module, new KeysModule());
+        await using var building = new KeyspaceRunner(new RunnerSettings { LargeKeyRecords = 1 }, new SortedStore(), module, new KeysModule());
         runner.Run("CURIOUS source");
         string dump = runner.Run("DUMP source");
         string payload = dump[(dump.IndexOf('\n', StringComparison.Ordinal) + 1)..^2];
 
         Assert.AreEqual("+OK\r\n", runner.Connection.RunArguments("RESTORE", "new", "0", payload));
         string expected = module.Seen;
-        long entries = runner.Keyspace.Statistics.JournalEntries;
-        Assert.AreEqual("+OK\r\n", runner.Connection.RunArguments("RESTORE", "counters", "0", payload, "REPLACE"));
+        Assert.AreEqual("+OK\r\n", building.Connection.RunArguments("RESTORE", "new", "0", payload));
 
-        Assert.IsGreaterThan(entries + 2, runner.Keyspace.Statistics.JournalEntries);
+        Assert.IsGreaterThan(2, building.Keyspace.Statistics.JournalEntries);
         Assert.Contains("c=3+5", expected);
         Assert.AreEqual(expected, module.Seen);
-        Assert.AreEqual(runner.Run("DUMP new"), runner.Run("DUMP counters"));
+        Assert.AreEqual(runner.Run("DUMP new"), building.Run("DUMP new"));
     }
 
     private sealed class CuriousModule(ElementOrder order) : IModule

@@ -5,10 +5,10 @@ using Marekvs.Testing;
 
 namespace Marekvs.Simulation.Tests.Scenarios;
 
-/// <summary>Commands that remove more counters than one call may reset.</summary>
+/// <summary>A delete of many counters is one record. The resets of the other nodes' increments follow in the background.</summary>
 [TestClass]
 [TestCategory(Tier.Integration)]
-public sealed class SlicedDeleteTests
+public sealed class CounterDeleteTests
 {
     [TestMethod]
     [DataRow(false)]
@@ -19,21 +19,20 @@ public sealed class SlicedDeleteTests
         cluster.Run(cluster.B, [.. Enumerable.Range(0, 600).Select(member => $"ZINCRBY z 10 {member}")]);
         cluster.Agree();
         cluster.A.Keyspace.MemoryMax = 2 * 1024 * 1024;
-        new SteppedClient(cluster.A).Send("DEL z").Step();
-        cluster.Run(cluster.B, "ZINCRBY z 1 7");
-        cluster.WaitUntil(() => cluster.B.Run("ZCARD", "z") != ":600\r\n", "the first slice");
-        Assert.AreNotEqual("0", ScenarioCluster.Answer(cluster.B, "ZCOUNT z 10 10"));
+        cluster.A.Run("DEL", "z");
+        cluster.B.Run("ZINCRBY", "z", "1", "7");
+        cluster.WaitUntil(() => ScenarioCluster.Answer(cluster.C, "ZCOUNT z 10 10") != "600", "the delete arrives");
+        Assert.AreEqual("0", ScenarioCluster.Answer(cluster.C, "ZCOUNT z 10 10"));
         if (losesPower)
         {
             cluster.A.Crash(losesTail: true);
             cluster.Start(cluster.A);
         }
 
-        cluster.WaitUntil(new SteppedClient(cluster.A).Send("EXISTS z").GoOn, "the command ends");
         cluster.Run(cluster.B, "ZINCRBY z 1 8");
+        cluster.Check();
         cluster.Agree();
-        cluster.Expect("ZSCORE z 8", "1");
-        cluster.Expect("ZCOUNT z 2 +inf", "0");
+        cluster.Expect("ZRANGE z 0 -1 WITHSCORES", "7 1 8 1");
         cluster.Check();
     }
 
@@ -46,11 +45,11 @@ public sealed class SlicedDeleteTests
     [DataRow("BITOP OR z small", true)]
     [DataRow("PEXPIREAT z 1", false)]
     [DataRow("DEL % z", true)]
-    public void Replacement_InSlices_ResetsEveryCounter(string command, bool losesPower)
+    public void Replacement_ResetsEveryCounter(string command, bool losesPower)
     {
         using ScenarioCluster cluster = WithCounters();
         cluster.Run(cluster.A, "SET small new");
-        StartInSlices(cluster, command.Replace("%", string.Join(' ', Enumerable.Range(0, 100).Select(i => $"k{i}")), StringComparison.Ordinal));
+        cluster.Run(cluster.A, command.Replace("%", string.Join(' ', Enumerable.Range(0, 100).Select(i => $"k{i}")), StringComparison.Ordinal));
         Finish(cluster, losesPower);
         cluster.Expect("STRLEN z", command.Contains("new", StringComparison.Ordinal) || command.Contains("small", StringComparison.Ordinal) ? "3" : "0");
         cluster.Run(cluster.B, "DEL z", "ZINCRBY z 1 8");
@@ -63,7 +62,7 @@ public sealed class SlicedDeleteTests
     [TestMethod]
     [DataRow(false)]
     [DataRow(true)]
-    public void Write_ToAnExpiredKey_ResetsEveryCounterInSteps(bool isProlongedUnheard)
+    public void Write_ToAnExpiredKey_ResetsEveryCounter(bool isProlongedUnheard)
     {
         using ScenarioCluster cluster = WithCounters();
         cluster.Run(cluster.A, "PEXPIRE z 60000");
@@ -71,11 +70,9 @@ public sealed class SlicedDeleteTests
         cluster.Cut(cluster.C);
         cluster.Run(cluster.C, isProlongedUnheard ? "PERSIST z" : "EXISTS z");
         cluster.Wait(60_000);
-        long entries = cluster.A.Keyspace.Statistics.JournalEntries;
 
         cluster.WaitUntil(new SteppedClient(cluster.A).Send("ZINCRBY z 1 8").GoOn, "the command ends");
 
-        Assert.IsGreaterThan(entries + 3, cluster.A.Keyspace.Statistics.JournalEntries);
         cluster.Meet();
         cluster.Agree();
         cluster.Run(cluster.B, "ZINCRBY z 1 9");
@@ -85,11 +82,10 @@ public sealed class SlicedDeleteTests
     }
 
     [TestMethod]
-    public void Eviction_RunsInSlices_AndResetsEveryCounter()
+    public void Eviction_ResetsEveryCounter()
     {
         using ScenarioCluster cluster = WithCounters();
         Keyspace keyspace = cluster.A.Keyspace;
-        long entries = keyspace.Statistics.JournalEntries;
         var work = new Queue<Task>();
         keyspace.Context.Cluster.Leads = static _ => true;
         keyspace.Data.Jobs.Post = action =>
@@ -111,7 +107,6 @@ public sealed class SlicedDeleteTests
             },
             "the eviction");
 
-        Assert.IsGreaterThan(entries + 10, keyspace.Statistics.JournalEntries);
         keyspace.Eviction = new EvictionOptions();
         work.ToList().ForEach(static task => task.RunSynchronously());
         cluster.Agree();
@@ -120,25 +115,7 @@ public sealed class SlicedDeleteTests
         cluster.Expect("ZRANGE z 0 -1 WITHSCORES", "8 1");
     }
 
-    /// <summary>The peer's removals shift the ranks, and its other writes move members into and out of the range.</summary>
-    [TestMethod]
-    [DataRow(false)]
-    [DataRow(true)]
-    public void Trim_InSlices_SparesWhatAPeerWritesMeanwhile(bool losesPower)
-    {
-        using ScenarioCluster cluster = WithCounters();
-        StartInSlices(cluster, "ZREMRANGEBYRANK z 0 -3");
-        foreach (string write in (string[])["ZINCRBY z 1000 590", "ZADD z 591 591", "ZADD z 592 new", "ZREM z 595"])
-        {
-            cluster.B.Run(write.Split(' '));
-        }
-
-        Finish(cluster, losesPower);
-        cluster.Expect("ZRANGE z 0 -1", "591 new 598 599 590");
-        cluster.Check();
-    }
-
-    /// <summary>A node that is down keeps the resets from becoming stable. The command outlasts its lease.</summary>
+    /// <summary>A node that is down keeps the resets from becoming stable. </summary>
     [TestMethod]
     [DataRow("DEL K", true)]
     [DataRow("RENAME K other", false)]
@@ -191,14 +168,6 @@ public sealed class SlicedDeleteTests
         return cluster;
     }
 
-    /// <summary>Returns when a peer has seen some slices, but not all.</summary>
-    private static void StartInSlices(ScenarioCluster cluster, string command)
-    {
-        new SteppedClient(cluster.A).Send(command).Step();
-        cluster.WaitUntil(() => cluster.B.Run("ZCARD", "z") != ":600\r\n", "the first slice");
-        Assert.IsGreaterThan(100, long.Parse(ScenarioCluster.Answer(cluster.B, "ZCARD z"), provider: null));
-    }
-
     private static void Finish(ScenarioCluster cluster, bool losesPower)
     {
         if (losesPower)
@@ -207,7 +176,7 @@ public sealed class SlicedDeleteTests
             cluster.Start(cluster.A);
         }
 
-        cluster.WaitUntil(new SteppedClient(cluster.A).Send("EXISTS z").GoOn, "the command ends");
+        cluster.Check();
         cluster.Agree();
     }
 }

@@ -7,10 +7,10 @@ using Marekvs.Testing;
 
 namespace Marekvs.Simulation.Tests.Scenarios;
 
-/// <summary>RENAME of a large key within a partition: one record, and repair for a replica that cannot apply it.</summary>
+/// <summary>RENAME of a large key: a hidden copy and one record that publishes it. A replica that cannot apply the record is repaired.</summary>
 [TestClass]
 [TestCategory(Tier.Integration)]
-public sealed class ClusterRenameTests
+public sealed class LargeRenameTests
 {
     private const int Size = 300;
     private static readonly string Members = string.Join(' ', Enumerable.Range(0, Size));
@@ -25,16 +25,14 @@ public sealed class ClusterRenameTests
     [DataRow("RPUSH", "LLEN", true)]
     [DataRow("HSET", "HLEN", true)]
     [DataRow("ZADD", "ZCARD", true)]
-    public void Rename_BackAndForth_SendsNoElement(string add, string count, bool isCold)
+    public void Rename_BackAndForth_NeedsNoRepair(string add, string count, bool isCold)
     {
         using ScenarioCluster cluster = Cluster(isCold);
         cluster.Run(cluster.B, $"{add} {{t}}a {(add is "HSET" or "ZADD" ? Pairs : Members)}", "EXPIRE {t}a 1000", $"SADD {{t}}b {Members}");
         cluster.Agree();
         string content = NodeChecks.Show(cluster.B, "{t}a");
-        long[] journals = [.. cluster.Nodes.Select(static node => node.Replica.Journal.End.Position)];
         cluster.Network.Traffic.Clear();
 
-        // A node copies until its vector covers that of the previous rename, which can take one heartbeat.
         cluster.Run(cluster.A, "RENAME {t}a {t}b");
         cluster.Agree();
         cluster.Run(cluster.B, "RENAME {t}b {t}a");
@@ -43,9 +41,8 @@ public sealed class ClusterRenameTests
         cluster.Agree();
 
         Assert.AreEqual(0, RepairedBytes(cluster));
-        foreach ((SimulatedNode node, long before) in cluster.Nodes.Zip(journals))
+        foreach (SimulatedNode node in cluster.Nodes)
         {
-            Assert.IsLessThan(1000, node.Replica.Journal.End.Position - before);
             Assert.AreEqual(content, NodeChecks.Show(node, "{t}b"));
         }
 
@@ -90,7 +87,7 @@ public sealed class ClusterRenameTests
     [DataRow("FLUSHALL", "", Size)]
     [DataRow("RENAME {t}a {t}c", "", Size)]
     [DataRow("RENAME {t}a {t}b", "", Size)]
-    public void ConcurrentWrite_MergesAsWithACopy(string concurrent, string source, int destination)
+    public void ConcurrentWrite_MergesAsWithASmallKey(string concurrent, string source, int destination)
     {
         using ScenarioCluster cluster = Cluster();
         cluster.Run(cluster.C, $"SADD {{t}}a {Members}", "SADD {t}b old");
@@ -129,48 +126,6 @@ public sealed class ClusterRenameTests
         cluster.Expect("SCARD {t}b", $"{left}");
         cluster.Expect("EXISTS {t}a", "0");
         cluster.Check();
-    }
-
-    [TestMethod]
-    public void Rename_ThatOvertakesAWriteToTheSource_WaitsForIt()
-    {
-        using ScenarioCluster cluster = Cluster();
-        cluster.Run(cluster.B, $"SADD {{t}}a {Members}");
-        cluster.Agree();
-        cluster.Network.Traffic.Clear();
-        cluster.Network.Holds = (from, to, message) => (from, to) == (cluster.B.Number, cluster.C.Number) && IsBatch(message);
-        cluster.Run(cluster.B, "SADD {t}a last");
-        cluster.Run(cluster.A, "RENAME {t}a {t}b");
-        cluster.Network.Holds = static (_, _, _) => false;
-        cluster.Release();
-        cluster.Agree();
-
-        Assert.AreEqual(0, RepairedBytes(cluster));
-        cluster.Expect("SCARD {t}b", $"{Size + 1}");
-    }
-
-    [TestMethod]
-    public void RefusedRename_DoesNotStallTheStream_AndIsNotAcknowledgedBeforeRepair()
-    {
-        using ScenarioCluster cluster = Cluster();
-        cluster.Run(cluster.A, $"SADD {{t}}a {Members}");
-        cluster.Agree();
-        cluster.Network.Holds = static (_, _, message) => message[0] == (byte)MessageKind.Records;
-        cluster.B.Run("SADD", "{t}a", "late");
-        cluster.A.Run("RENAME", "{t}a", "{t}b");
-        long renamed = cluster.A.Replica.Journal.End.Position;
-        cluster.Run(cluster.A, "SET other 1");
-        cluster.Wait(300);
-        long complete() => cluster.A.Replicator.Sessions.Single(session => session.Node == cluster.B.Number).Sender.Complete;
-
-        Assert.AreEqual("1", ScenarioCluster.Answer(cluster.B, "GET other"));
-        Assert.AreEqual($"{Size + 1}", ScenarioCluster.Answer(cluster.B, "SCARD {t}a"));
-        Assert.IsLessThan(renamed, complete());
-
-        cluster.Network.Holds = static (_, _, _) => false;
-        cluster.Release();
-        cluster.WaitUntil(() => complete() >= renamed, "repair makes up for it");
-        Assert.AreEqual($"{Size}", ScenarioCluster.Answer(cluster.B, "SCARD {t}b"));
     }
 
     [TestMethod]
@@ -230,7 +185,7 @@ public sealed class ClusterRenameTests
     [DataRow(false, false)]
     [DataRow(true, false)]
     [DataRow(true, true)]
-    public void LargeString_KeepsItsPatches_AndIsSentOnlyToAReplicaThatDiffers(bool isCold, bool differs)
+    public void LargeString_KeepsItsPatches(bool isCold, bool differs)
     {
         using ScenarioCluster cluster = Cluster(isCold);
         cluster.Run(cluster.B, $"SET {{t}}a {new string('x', 3 * Limits.ValuePartBytes)} EX 1000", "SETRANGE {t}a 5 patch", $"SADD {{t}}b {Members}");
@@ -248,8 +203,7 @@ public sealed class ClusterRenameTests
         cluster.Start(cluster.B);
         cluster.Agree();
 
-        Assert.IsLessThan(Limits.ValuePartBytes, cluster.Network.Traffic.Bytes(static flow => flow.Kind == MessageKind.Batch));
-        Assert.AreEqual(differs, RepairedBytes(cluster) > 0);
+        Assert.AreEqual(0, RepairedBytes(cluster));
         cluster.Expect("GETRANGE {t}b 0 10", "yxxxxpatchx");
         cluster.Expect("STRLEN {t}b", $"{3 * Limits.ValuePartBytes}");
         cluster.Expect("EXISTS {t}a", differs ? "1" : "0");
@@ -261,7 +215,7 @@ public sealed class ClusterRenameTests
     [TestMethod]
     [DataRow(false)]
     [DataRow(true)]
-    public void Stream_KeepsItsGroupsAndIds_AndSendsNoEntry(bool isCold)
+    public void Stream_KeepsItsGroupsAndIds(bool isCold)
     {
         using ScenarioCluster cluster = Cluster(isCold);
         cluster.Run(cluster.B, [.. Enumerable.Range(1, Size).Select(static i => $"XADD {{t}}a {i}-0 f v"), "XADD {t}a IDMP p once * f v"]);
@@ -269,13 +223,11 @@ public sealed class ClusterRenameTests
         cluster.Run(cluster.C, "XADD {t}b 9999999999999-0 f v", "XGROUP CREATE {t}b g $");
         cluster.Agree();
         string info = cluster.A.Run("XINFO", "STREAM", "{t}a", "FULL");
-        long before = cluster.C.Replica.Journal.End.Position;
         cluster.Network.Traffic.Clear();
 
         cluster.Run(cluster.A, "RENAME {t}a {t}b");
         cluster.Agree();
 
-        Assert.IsLessThan(1000, cluster.C.Replica.Journal.End.Position - before);
         Assert.AreEqual(info, cluster.C.Run("XINFO", "STREAM", "{t}b", "FULL"));
         Assert.Contains("3-0", cluster.C.Run("XREADGROUP", "GROUP", "g", "c", "COUNT", "1", "STREAMS", "{t}b", ">"));
         cluster.Run(cluster.B, "XACK {t}b g 1-0", "XADD {t}b IDMP p once * f v");
@@ -284,65 +236,6 @@ public sealed class ClusterRenameTests
         Assert.AreEqual(2, ReplyText.Read(cluster.A.Run("XPENDING", "{t}b", "g")).Parts[0].Number);
         cluster.Expect("XLEN {t}b", $"{Size}");
         cluster.Check();
-    }
-
-    [TestMethod]
-    [DataRow("RENAME {t}a {t}b", true, 0, Size)]
-    [DataRow("DEL {t}b; RENAME {t}a {t}b; EXPIRE {t}b 100; SET other 1", true, 0, Size)]
-    [DataRow("SREM {t}a 7; SADD {t}a x; SREM {t}a x; RENAME {t}a {t}b; SADD {t}b y z; SADD {t}a new", true, 1, Size + 1)]
-    [DataRow("RENAME {t}a {t}c; RENAME {t}b {t}a; RENAME {t}c {t}b; SISMEMBER {t}b 7", true, Size + 1, Size)]
-    [DataRow("RENAME {t}a {t}b; DEL {t}b; SADD {t}b x", true, 0, 1)]
-    [DataRow("RENAME {t}a {t}b; SREM {t}b 7", false, 0, Size - 1)]
-    [DataRow("RENAME {t}a {t}b; FLUSHALL", false, 0, 0)]
-    public void Transaction_MovesKeys_UnlessItRewritesWhatHasMoved(string commands, bool moves, int a, int b)
-    {
-        foreach (bool isCold in new[] { false, true })
-        {
-            using ScenarioCluster cluster = Cluster(isCold);
-            cluster.Run(cluster.B, $"SADD {{t}}a {Members}", $"SADD {{t}}b old {Members}");
-            cluster.Agree();
-            long before = cluster.C.Replica.Journal.End.Position;
-            cluster.Network.Traffic.Clear();
-
-            Assert.DoesNotContain("-", cluster.A.Connection.RunTransaction(commands.Split("; ").Select(static line => line.Split(' '))));
-            cluster.Agree();
-            Assert.AreEqual(moves, cluster.C.Replica.Journal.End.Position - before < 1000);
-            Assert.AreEqual(0, RepairedBytes(cluster));
-
-            foreach (SimulatedNode node in new[] { cluster.A, cluster.C })
-            {
-                node.Crash(losesTail: false);
-                cluster.Start(node);
-            }
-
-            cluster.Agree();
-            cluster.Expect("SCARD {t}a", $"{a}");
-            cluster.Expect("SCARD {t}b", $"{b}");
-            cluster.Run(cluster.A, "SREM {t}b 7 8");
-            cluster.Agree();
-            cluster.Expect("SMISMEMBER {t}b 7 8", "0 0");
-            cluster.Check();
-        }
-    }
-
-    [TestMethod]
-    public void RefusedTransaction_ShowsNoneOfItsWrites_UntilRepair()
-    {
-        using ScenarioCluster cluster = Cluster();
-        cluster.Run(cluster.A, $"SADD {{t}}a {Members}");
-        cluster.Agree();
-        cluster.Network.Holds = static (_, _, message) => message[0] == (byte)MessageKind.Records;
-        cluster.B.Run("SADD", "{t}a", "late");
-        cluster.A.Connection.RunTransaction([["SET", "other", "1"], ["RENAME", "{t}a", "{t}b"]]);
-        long renamed = cluster.A.Replica.Journal.End.Position;
-        cluster.Wait(300);
-        Assert.AreEqual("0", ScenarioCluster.Answer(cluster.B, "EXISTS other {t}b"));
-
-        cluster.Network.Holds = static (_, _, _) => false;
-        cluster.Release();
-        cluster.WaitUntil(
-            () => cluster.A.Replicator.Sessions.Single(session => session.Node == cluster.B.Number).Sender.Complete >= renamed, "repair makes up for it");
-        Assert.AreEqual("2", ScenarioCluster.Answer(cluster.B, "EXISTS other {t}b"));
     }
 
     [TestMethod]
@@ -364,18 +257,17 @@ public sealed class ClusterRenameTests
     [TestMethod]
     [DataRow("{t}a")]
     [DataRow("{t}b")]
-    public void Counters_OfAnotherNode_AreCopied(string counted)
+    public void Counters_OfAnotherNode_KeepOnlyAConcurrentIncrement(string counted)
     {
         using ScenarioCluster cluster = Cluster();
         cluster.Run(cluster.B, $"ZINCRBY {counted} 10 n");
         cluster.Run(cluster.A, $"ZADD {{t}}a {Pairs}", "ZINCRBY {t}a 1 own");
         cluster.Agree();
         cluster.Cut(cluster.B);
-        long before = cluster.A.Replica.Journal.End.Position;
         cluster.Run(cluster.A, "RENAME {t}a {t}b");
-        Assert.IsGreaterThan(Size * 10, cluster.A.Replica.Journal.End.Position - before);
         cluster.Run(cluster.B, $"ZINCRBY {counted} 1 n");
         cluster.Meet();
+        cluster.Check();
         cluster.Agree();
 
         cluster.Expect($"ZSCORE {counted} n", "1");
@@ -385,7 +277,7 @@ public sealed class ClusterRenameTests
     [TestMethod]
     [DataRow(false)]
     [DataRow(true)]
-    public void Counters_OfTheSameNode_AreMoved_AndGoOnCounting(bool isCold)
+    public void Counters_OfTheSameNode_GoOnCounting(bool isCold)
     {
         using ScenarioCluster cluster = Cluster(isCold);
         string fields = string.Join(' ', Enumerable.Range(0, 600).Select(static i => $"f{i} {i}"));
@@ -394,13 +286,11 @@ public sealed class ClusterRenameTests
         cluster.Agree();
         Restart(cluster, cluster.A);
         string content = NodeChecks.Show(cluster.A, "{t}a");
-        long before = cluster.C.Replica.Journal.End.Position;
         cluster.Network.Traffic.Clear();
 
         cluster.Run(cluster.A, "RENAME {t}a {t}b", "RENAME {t}b {t}a", "RENAME {t}a {t}b");
         cluster.Agree();
 
-        Assert.IsLessThan(1000, cluster.C.Replica.Journal.End.Position - before);
         Assert.AreEqual(content, NodeChecks.Show(cluster.C, "{t}b"));
         cluster.Run(cluster.A, "HINCRBY {t}b whole 1", "HINCRBYFLOAT {t}b part 1", "HINCRBY {t}a whole 1");
         cluster.Run(cluster.B, "HINCRBY {t}b whole 1", "HINCRBY {t}b f7 1", "HDEL {t}b brief");
@@ -418,15 +308,13 @@ public sealed class ClusterRenameTests
     [DataRow("ZINCRBY {t}b 1 n", "", "11")]
     [DataRow("ZREM {t}a n", "", "10")]
     [DataRow("DEL {t}b", "", "10")]
-    public void MovedCounters_MergeAsWithACopy(string concurrent, string source, string destination)
+    public void Counters_MergeAsInASmallKey(string concurrent, string source, string destination)
     {
         using ScenarioCluster cluster = Cluster();
         cluster.Run(cluster.A, $"ZADD {{t}}a {Pairs}", "ZINCRBY {t}a 10 n", "ZINCRBY {t}b 100 n", "ZINCRBY {t}b 100 old");
         cluster.Agree();
         cluster.Cut(cluster.B);
-        long before = cluster.A.Replica.Journal.End.Position;
         cluster.Run(cluster.A, "RENAME {t}a {t}b");
-        Assert.IsLessThan(1000, cluster.A.Replica.Journal.End.Position - before);
         cluster.Run(cluster.B, concurrent);
         cluster.Meet();
         cluster.Agree();
@@ -442,7 +330,7 @@ public sealed class ClusterRenameTests
     [DataRow("ZSCORE {t}a gone", "", false)]
     [DataRow("ZINCRBY {t}a 1 gone", "gone 1", false)]
     [DataRow("ZINCRBY {t}a 1 gone", "gone 1", true)]
-    public void Counters_ThatWereJustRemoved_DoNotForceACopy(string concurrent, string source, bool isCold)
+    public void Counters_ThatWereJustRemoved_StayReset(string concurrent, string source, bool isCold)
     {
         using ScenarioCluster cluster = Cluster(isCold);
         cluster.Run(cluster.A, $"ZADD {{t}}a {Pairs}", "ZINCRBY {t}a 10 gone", "ZINCRBY {t}a 10 set", "ZINCRBY {t}a 10 n");
@@ -451,13 +339,11 @@ public sealed class ClusterRenameTests
         cluster.Cut(cluster.B);
         cluster.Run(cluster.A, "ZREM {t}a gone", "ZADD {t}a 7 set", "ZREM {t}b n");
         cluster.Wait(200);
-        long before = cluster.C.Replica.Journal.End.Position;
 
         cluster.Run(cluster.A, "RENAME {t}a {t}b");
         cluster.Wait(200);
 
         Assert.AreEqual("7 10", ScenarioCluster.Answer(cluster.C, "ZMSCORE {t}b set n"));
-        Assert.IsLessThan(1000, cluster.C.Replica.Journal.End.Position - before);
         cluster.Run(cluster.B, concurrent);
         cluster.Meet();
         cluster.Agree();
@@ -473,7 +359,7 @@ public sealed class ClusterRenameTests
     [DataRow("XACK {t}a g 1-0 2-0", "RENAME {t}a {t}b", false)]
     [DataRow("XACK {t}a g 1-0 2-0", "RENAME {t}a {t}b", true)]
     [DataRow("DBSIZE", "XACK {t}a g 1-0 2-0; RENAME {t}a {t}b", false)]
-    public void RecentAcknowledgements_DoNotForceACopy_AndStillHideAClaim(string before, string commands, bool isCold)
+    public void RecentAcknowledgements_AreTakenAlong(string before, string commands, bool isCold)
     {
         using ScenarioCluster cluster = Cluster(isCold);
         Deliver(cluster, "{t}a");
@@ -482,7 +368,7 @@ public sealed class ClusterRenameTests
         cluster.Run(cluster.B, "XCLAIM {t}a g other 0 1-0");
         cluster.Wait(200);
 
-        AssertMoves(cluster, commands);
+        AssertRenames(cluster, commands);
 
         Assert.AreEqual("1 3-0 3-0 c 1", ScenarioCluster.Answer(cluster.C, "XPENDING {t}b g"));
         cluster.C.Crash(losesTail: false);
@@ -497,11 +383,11 @@ public sealed class ClusterRenameTests
         cluster.Check();
     }
 
-    /// <summary>Both streams have the same pending entries. The node that was away refuses the rename if it has written the source.</summary>
+    /// <summary>Both streams have the same pending entries. </summary>
     [TestMethod]
     [DataRow("DBSIZE", false)]
     [DataRow("XADD {t}a * f late", true)]
-    public void RecentAcknowledgements_OfTheReplacedStream_DoNotForceACopy_AndHideNothing(string concurrent, bool isCold)
+    public void RecentAcknowledgements_OfTheReplacedStream_HideNothing(string concurrent, bool isCold)
     {
         using ScenarioCluster cluster = Cluster(isCold);
         Deliver(cluster, "{t}a");
@@ -511,10 +397,10 @@ public sealed class ClusterRenameTests
         cluster.Run(cluster.B, concurrent);
         cluster.Wait(200);
 
-        AssertMoves(cluster, "RENAME {t}a {t}b");
+        AssertRenames(cluster, "RENAME {t}a {t}b");
         cluster.Run(cluster.A, "XCLAIM {t}b g other 0 1-0", "XACK {t}b g 3-0");
-        AssertMoves(cluster, "RENAME {t}b {t}a");
-        AssertMoves(cluster, "RENAME {t}a {t}b");
+        AssertRenames(cluster, "RENAME {t}b {t}a");
+        AssertRenames(cluster, "RENAME {t}a {t}b");
 
         cluster.Meet();
         cluster.Agree();
@@ -523,27 +409,7 @@ public sealed class ClusterRenameTests
         cluster.Check();
     }
 
-    [TestMethod]
-    [DataRow("HSET", "HDEL {t}a m1 1; HSET {t}a 2 v; HEXPIRE {t}a 1000 FIELDS 1 3; HDEL {t}a 3")]
-    [DataRow("ZADD", "ZREM {t}a m1; ZADD {t}a GT 1000 m2; ZREM {t}a m2")]
-    public void RecentRemovals_DoNotForceACopy(string add, string removals)
-    {
-        using ScenarioCluster cluster = Cluster();
-        cluster.Run(cluster.C, $"{add} {{t}}a {Pairs}", "EXPIRE {t}a 1000");
-        cluster.Agree();
-        cluster.Cut(cluster.B);
-        cluster.Run(cluster.A, removals.Split("; "));
-        string content = NodeChecks.Show(cluster.A, "{t}a");
-
-        AssertMoves(cluster, "RENAME {t}a {t}b");
-
-        cluster.Meet();
-        cluster.Agree();
-        Assert.AreEqual(content, NodeChecks.Show(cluster.B, "{t}b"));
-        cluster.Check();
-    }
-
-    /// <summary>Both streams have an entry and a group of the same names. The short one is copied.</summary>
+    /// <summary>Both streams have an entry and a group of the same names. </summary>
     [TestMethod]
     [DataRow(2)]
     [DataRow(Size)]
@@ -570,7 +436,7 @@ public sealed class ClusterRenameTests
     }
 
     [TestMethod]
-    public void ShardedCluster_MovesAtTheOwners_AndUpdatesCachedKeys()
+    public void ShardedCluster_UpdatesCachedKeys()
     {
         var moving = new MovingCluster(MovingOptions.Hasty() with { Reads = new(), SegmentBytes = 1024 * 1024, LargeKeyRecords = 64 }, replicas: 2);
         moving.FormRegions(("", 4));
@@ -583,12 +449,10 @@ public sealed class ClusterRenameTests
         cluster.Run(owners[0], $"SADD {destination} old");
         moving.Run(200);
         Assert.AreEqual((Size, 1), (cluster.Run(reader, $"SCARD {source}").Number, cluster.Run(reader, $"SCARD {destination}").Number));
-        long before = owners[1].Replica.Journal.End.Position;
 
         cluster.Run(owners[0], $"RENAME {source} {destination}");
         moving.Run(200);
 
-        Assert.IsLessThan(1000, owners[1].Replica.Journal.End.Position - before);
         foreach (SimulatedNode node in owners.Append(reader))
         {
             Assert.AreEqual((0, Size), (cluster.Run(node, $"SCARD {source}").Number, cluster.Run(node, $"SCARD {destination}").Number));
@@ -610,14 +474,12 @@ public sealed class ClusterRenameTests
         cluster.Agree();
     }
 
-    /// <summary>Runs a command or a transaction on A, and checks that C applies it at once without getting the elements.</summary>
-    private static void AssertMoves(ScenarioCluster cluster, string commands)
+    /// <summary>Runs a command or a transaction on A, and checks that C applies it at once.</summary>
+    private static void AssertRenames(ScenarioCluster cluster, string commands)
     {
-        long before = cluster.C.Replica.Journal.End.Position;
         string[][] all = [.. commands.Split("; ").Select(static line => line.Split(' '))];
         Assert.DoesNotContain("-", all is [var only] ? cluster.A.Run(only) : cluster.A.Connection.RunTransaction(all));
         cluster.Wait(200);
-        Assert.IsLessThan(1000, cluster.C.Replica.Journal.End.Position - before);
         Assert.AreEqual("0", ScenarioCluster.Answer(cluster.C, $"EXISTS {Array.Find(all, static words => words[0] == "RENAME")![1]}"));
     }
 

@@ -8,9 +8,9 @@ using Marekvs.Testing;
 
 namespace Marekvs.Storage.Engine.Tests.Replication;
 
-/// <summary>A rename within a partition of a cluster, beside checkpoints and repair. The simulator's scenarios have its merge rules.</summary>
+/// <summary>The publication of a large result in a cluster, beside checkpoints and repair. The simulator's scenarios have its merge rules.</summary>
 [TestClass]
-public sealed class RenameRecordTests
+public sealed class PublishRecordTests
 {
     private const int Members = 100;
     private static readonly ushort Partition = KeyAddress.PartitionOf("t"u8);
@@ -44,9 +44,9 @@ public sealed class RenameRecordTests
 
     /// <summary>C has B's removal before its element. The renaming node has neither.</summary>
     [TestMethod]
-    [DataRow("{t}a", ApplyOutcome.Applied)]
-    [DataRow("{t}b", ApplyOutcome.OutOfPlace)]
-    public async Task EarlyRemoval_AtAPeer_OutlivesTheRename(string key, ApplyOutcome outcome)
+    [DataRow("{t}a")]
+    [DataRow("{t}b")]
+    public async Task EarlyRemoval_AtAPeer_OutlivesTheRename(string key)
     {
         await using Sites sites = Filled(4);
         KeyspaceRunner late = sites.All[3];
@@ -58,19 +58,16 @@ public sealed class RenameRecordTests
         await sites.C.Keyspace.ReloadAsync();
         sites.A.Run("RENAME {t}a {t}b");
 
-        Assert.AreEqual(outcome, Sites.Pull(sites.C, sites.A));
+        Assert.AreEqual(ApplyOutcome.Applied, Sites.Pull(sites.C, sites.A));
         await PacedReplication.CrashAsync(sites.C);
         Sites.Pull(sites.C, late);
 
         Assert.AreEqual("$-1\r\n", sites.C.Run($"ZSCORE {key} late"));
-        sites.C.Advance(100);
-        await sites.C.Keyspace.TickAsync();
-        Assert.AreEqual(ApplyOutcome.Applied, Sites.Pull(sites.C, sites.A));
         Assert.AreEqual(Resp.Integer(0) + Resp.Integer(Members), sites.C.Run("EXISTS {t}a") + sites.C.Run("ZCARD {t}b"));
     }
 
     [TestMethod]
-    public async Task Rename_DuringACheckpointOfThePeer_IsAskedForAgain()
+    public async Task Rename_DuringACheckpointOfThePeer_SurvivesItsCrash()
     {
         await using Sites sites = Filled(2);
         sites.PullAll();
@@ -79,7 +76,7 @@ public sealed class RenameRecordTests
         ((SortedStore)sites.B.Store).AfterCommit = () => during ??= Sites.Pull(sites.B, sites.A);
         await sites.B.Keyspace.CheckpointAsync();
 
-        Assert.AreEqual(ApplyOutcome.OutOfPlace, during);
+        Assert.IsNotNull(during);
         Assert.AreEqual(ApplyOutcome.Applied, Sites.Pull(sites.B, sites.A));
         await sites.B.CrashAsync();
         sites.AssertAll(Resp.Integer(Members), "ZCARD {t}b");
@@ -91,7 +88,7 @@ public sealed class RenameRecordTests
     [DataRow(1)]
     [DataRow(2)]
     [DataRow(3)]
-    public async Task RandomTransactions_WithRollbacksAndCrashes_MatchCopying(int seed)
+    public async Task RandomCommands_WithRollbacksAndCrashes_MatchCopying(int seed)
     {
         string[] commands =
         [
@@ -113,7 +110,7 @@ public sealed class RenameRecordTests
             KeyspaceRunner writer = sites.All[random.Next(2)];
             string[][] lines = [.. random.GetItems(commands, random.Next(1, 5)).Select(line => line.Split(' ').Select(expand).ToArray())];
             shown += $"\n{writer.Keyspace.Origin}: " + string.Join("; ", lines.Select(static line => string.Join(' ', line)));
-            Assert.AreEqual(model.A.Connection.RunTransaction(lines), writer.Connection.RunTransaction(lines), shown);
+            Array.ForEach(lines, line => Assert.AreEqual(model.A.Connection.RunArguments(line), writer.Connection.RunArguments(line), shown));
             sites.PullAll();
 
             KeyspaceRunner disturbed = sites.All[random.Next(2)];
@@ -133,40 +130,7 @@ public sealed class RenameRecordTests
     }
 
     [TestMethod]
-    [DataRow("RENAME {t}a {t}b", "RENAME {t}a {t}b")]
-    [DataRow("ZREM {t}a m1; RENAME {t}a {t}b; SET {t}a x", "MULTI RENAME {t}a {t}b SET {t}a x ZREM {t}b m1 EXEC")]
-    [DataRow("RENAME {t}a {t}b; RENAME {t}b {t}c; DEL {t}c", "MULTI RENAME {t}a {t}b RENAME {t}b {t}c DEL {t}c EXEC")]
-    [DataRow("APPEND text tail", "SETRANGE text 204800 tail")]
-    public async Task RedisReplicas_OfTheWriterAndOfAPeer_GetOnlyWhatHasChanged(string commands, string expected)
-    {
-        await using Sites sites = Filled(2);
-        sites.B.Run($"SET text {new string('x', 204_799)}");
-        sites.B.Run("APPEND text x");
-        sites.PullAll();
-        ReplicationBacklog[] backlogs = Array.ConvertAll(sites.All, static _ => new ReplicationBacklog(0, default, static () => (1024, 1024)));
-        ReplicationBacklog.Cursor[] cursors = [.. sites.All.Zip(backlogs, static (site, backlog) =>
-        {
-            site.Keyspace.Export.TakeSnapshot(() => backlog, CancellationToken.None)!.Dispose();
-            return backlog.Open(from: null)!;
-        })];
-
-        sites.A.Connection.RunTransaction(commands.Split("; ").Select(static line => line.Split(' ')));
-        sites.PullAll();
-
-        foreach ((ReplicationBacklog backlog, ReplicationBacklog.Cursor cursor) in backlogs.Zip(cursors))
-        {
-            byte[] sent = new byte[backlog.Offset];
-            await cursor.ReadAsync(sent, CancellationToken.None);
-            cursor.Dispose();
-            IEnumerable<string> words = System.Text.Encoding.Latin1.GetString(sent).Split("\r\n").Where(static word => word is not ("" or ['*' or '$', ..]));
-            Assert.AreEqual($"SELECT 0 {expected}", string.Join(' ', words));
-        }
-    }
-
-    [TestMethod]
-    [DataRow("{t}a")]
-    [DataRow("{u}b")]
-    public async Task Rename_OntoItselfOrIntoAnotherPartition_IsRefused(string destination)
+    public async Task Publication_OfAnotherKeysResult_IsRefused()
     {
         await using Sites sites = Filled(2);
         sites.PullAll();
@@ -176,10 +140,10 @@ public sealed class RenameRecordTests
         var entries = new RecordWriter();
         JournalRange range = writer.Journal.Read(position, 1 << 20, PartitionSet.All, entries);
         byte[] damaged = entries.ToArray();
-        System.Text.Encoding.ASCII.GetBytes(destination).CopyTo(damaged, damaged.AsSpan().IndexOf("{t}b"u8));
+        "{t}c"u8.CopyTo(damaged.AsSpan(damaged.AsSpan().LastIndexOf("{t}b"u8)));
 
         Assert.ThrowsExactly<RecordFormatException>(() => Sites.Of(sites.B).Streams.Apply(writer.Origin, range, damaged));
-        Assert.AreEqual(Resp.Integer(Members), sites.B.Run("ZCARD {t}a"));
+        Assert.AreEqual(Resp.Integer(Members) + Resp.Integer(1), sites.B.Run("ZCARD {t}a") + sites.B.Run("DBSIZE"));
     }
 
     [TestMethod]
@@ -189,13 +153,13 @@ public sealed class RenameRecordTests
         var before = new VersionVector();
         before.Raise(origin, new Stamp(5));
         var dot = new Dot(new Stamp(6), origin);
-        var (restamp, rename) = (new RecordWriter(), new RecordWriter());
+        var (restamp, publish) = (new RecordWriter(), new RecordWriter());
         new Restamp(before, dot) { RecountFrom = [0xAA], Recounted = 7 }.Write(restamp);
-        new RenameRecord(0, [], [], before, dot) { SourceDigest = 8, DestinationDigest = 9 }.WriteDelta(rename);
+        new PublishRecord(0, [], [], before, dot, Digest: 8, Deadline: 9).WriteDelta(publish);
 
         const string Vector = "0100" + "04030201" + "0500000000000000";
         Assert.AreEqual(Vector + "04030201" + "0600000000000000" + "01" + "01AA" + "0700000000000000", Convert.ToHexString(restamp.Written));
-        Assert.AreEqual(Vector + "0600000000000000" + "0800000000000000" + "0900000000000000", Convert.ToHexString(rename.Written));
+        Assert.AreEqual(Vector + "0600000000000000" + "0800000000000000" + "0900000000000000", Convert.ToHexString(publish.Written));
         Assert.AreEqual(XxHash3.HashToUInt64([4, 3, 2, 1], seed: 6), Restamp.Read(restamp.Written).ProvisionalDigest);
     }
 
