@@ -53,7 +53,7 @@ internal sealed class WriteTargets
         Nodes.Add(node);
         if (Nodes.Count > 1 && _bytes - _checkedBytes >= HeapRoom.AskFrom)
         {
-            key.Call.ExpectWrites(records: 0, _bytes);
+            key.Call.ExpectWrites(Nodes.Count, _bytes);
             HeapRoom.OfProcess.Take(_bytes - _checkedBytes);
             _checkedBytes = _bytes;
         }

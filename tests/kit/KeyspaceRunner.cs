@@ -180,6 +180,7 @@ public sealed class KeyspaceRunner : IAsyncDisposable
             PagesEagerly = _settings.PagesEagerly,
             ReaderThreads = _settings.ReaderThreads,
             LargeKeyRecords = _settings.LargeKeyRecords,
+            WriteLimit = _settings.WriteLimit,
             RangeTombstoneElements = _settings.RangeTombstoneElements,
             RunsInline = _settings.RunsInline,
             Room = _settings.HeapBytes is { } heapBytes ? new HeapRoom(heapBytes, () => Keyspace is null ? 0 : ResidentBytes, static () => { }, Time) : HeapRoom.OfProcess,
@@ -268,6 +269,9 @@ public sealed record RunnerSettings(
 
     /// <summary>Records above which a collection is rewritten in slices.</summary>
     public int? LargeKeyRecords { get; init; }
+
+    /// <summary>See <see cref="KeyspaceOptions.WriteLimit"/>.</summary>
+    public long WriteLimit { get; init; } = KeyspaceOptions.DefaultWriteLimit;
 
     /// <summary>Elements from which a trim is written as a range tombstone.</summary>
     public int RangeTombstoneElements { get; init; } = Limits.RangeTombstoneElementsMin;

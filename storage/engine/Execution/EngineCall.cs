@@ -502,6 +502,9 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
         }
     }
 
+    public override void ExpectWrites(long records, long bytes) =>
+        _effects.Limit.Check(_effects.Records + records, _effects.Body.Length + bytes);
+
     public override ResultBuilder Replace(Key key) => _result.Begin(key);
 
     /// <summary>Replaces a key by a hidden one with the commit. The call must not use either of them afterwards.</summary>
