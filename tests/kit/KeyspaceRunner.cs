@@ -188,7 +188,6 @@ public sealed class KeyspaceRunner : IAsyncDisposable
             SubkeySink = RecordSubkeys,
             Cluster = Cluster,
             Modules = _settings.Modules,
-            AvoidsRangeTombstones = _settings.AvoidsRangeTombstones,
         };
         var keyspace = Keyspace.Open(options, _store, Modules.Types, Time, new Random(1), NullLogger.Instance);
         keyspace.EnabledEvents =
@@ -284,9 +283,6 @@ public sealed record RunnerSettings(
 
     /// <summary>No collection counts as small, so the store has a row for each element.</summary>
     public static RunnerSettings RowForEach => new(ResidentElementsMax: 0);
-
-    /// <summary>Whether every trim removes its elements one by one.</summary>
-    public bool AvoidsRangeTombstones { get; init; }
 
     /// <summary>See <see cref="KeyspaceOptions.IsArchived"/>.</summary>
     public bool IsArchived { get; init; }

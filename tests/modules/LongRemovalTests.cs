@@ -74,7 +74,9 @@ public sealed class LongRemovalTests
     [DynamicData(nameof(CasesWithoutTombstones))]
     public async Task Removal_WithoutARangeTombstone_GivesTheSame(string fill, string setup, string command, string reply, string read, string shown)
     {
-        await using KeyspaceRunner node = await OpenAsync(new RunnerSettings(MemoryMax: 8 << 20) { AvoidsRangeTombstones = fill == Stream }, fill, setup);
+        var settings = new RunnerSettings(MemoryMax: 8 << 20);
+        await using KeyspaceRunner node = await OpenAsync(
+            fill == Stream ? settings with { RangeTombstoneElements = int.MaxValue } : settings, fill, setup);
 
         Assert.AreEqual(reply, node.Run(command));
 

@@ -142,7 +142,7 @@ public sealed partial class WriteLimitTests
     [DataRow(Stream, "XTRIM a MAXLEN 1 DELREF")]
     public async Task Command_FarBeyondTheLimit_StopsBeforeItsFirstWrite(string fill, string command)
     {
-        await using KeyspaceRunner node = ModuleSet.Open(Limited with { AvoidsRangeTombstones = true });
+        await using KeyspaceRunner node = ModuleSet.Open(Limited with { RangeTombstoneElements = int.MaxValue });
         Fill(node, fill.Replace("@", new string('v', 1000), StringComparison.Ordinal), count: 3000);
         long allocated = GC.GetAllocatedBytesForCurrentThread();
 
