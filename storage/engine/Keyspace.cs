@@ -124,6 +124,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
             options.ClockSkewMax)
         {
             Faults = options.Faults,
+            HadPeers = _remembered.Cursors.Nodes.Length > 0,
         };
 
         // Calls.
@@ -137,7 +138,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
             .. _data.Shards.Select(_ => new EngineCall(
                 _data, _context, _reader, _tombstones, _notifications, _refusals, locks, NewRandom())),
         ];
-        _changes = new ChangeCommit(_data, _notifications);
+        _changes = new ChangeCommit(_data, _context, _notifications);
         _data.Moves.HasReplicas = () => _changes.Propagate is not null;
         _data.HasFollowers = () => options.IsArchived || _data.Moves.HasReplicas();
         var expiry = new Expiry(_context, _changes);
@@ -164,10 +165,8 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         _sweeper = new TombstoneSweeper(_data, _context, _reader, _tombstones, _changes);
         var deadlines = new PassedDeadlines(_data, _context, _reader);
         _data.Doubts.Hide = entry => deadlines.HideAgain(entry, new CallEffects(_data, _tombstones));
-        bool hasPeers = cursors.Nodes.Length > 0;
-        _data.Resets.MayStore = partition => (options.Cluster.HasAnswered ? !options.Cluster.IsAlone : hasPeers) && presence.IsHeldOrMoving(partition);
-        _data.Resets.ObsoleteThrough = _context.ResetsObsoleteThrough;
-        _journalReader = new JournalReader(_context, journal, _remembered.Starts, _waits.Backlog, hasPeers, prefetches: !options.RunsInline);
+        _journalReader = new JournalReader(
+            _context, journal, _remembered.Starts, _waits.Backlog, _context.HadPeers, prefetches: !options.RunsInline);
         var overtaken = new OvertakenStreams(_context.Applied);
         var gate = new DigestGate(_data, _context, new RenamedTombstones(_data, _tombstones));
         var appliers = new Pool<EntryApplier>(() => new EntryApplier(
@@ -914,7 +913,6 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         _journalReader.Floor = _data.Moves.FirstForPeers;
         bool isStoreAhead = recovery.LoadPartitions(_store, _journal.Sequence);
         _modules.Load(_store);
-        _data.Resets.Load(_store);
         _context.Clears.Load(_store);
         _data.LateDeadlines.Load(_store);
         _sweeper.Resume(_store);
@@ -968,7 +966,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
 
             replayed = end;
             _options.Opening?.Advance(end - from, _journal.End - from);
-            if (end - lastCheckpoint > _options.CheckpointBytes || _data.Resets.NeedsCheckpoint || spillsDeletes ||
+            if (end - lastCheckpoint > _options.CheckpointBytes || _data.TombstoneRows.NeedsCheckpoint || spillsDeletes ||
                 (checksMemory && _data.Memory.IsAnyExceeded()))
             {
                 _rounds.Run(end);

@@ -87,14 +87,17 @@ internal static class NodeChecks
         {
             Cell cell = node.Keyspace.Tombstones.StateOf(record).ToCell();
             int before = Size(cell);
-            node.Keyspace.Context.Prune(cell, record.Entry.Partition);
+            node.Keyspace.Context.PurgeRule.Prune(cell, record.Entry.Partition);
             if (Size(cell) != before || record.Entry is { IsDropped: false, IsOrphaned: true })
             {
                 return $"a tombstone of {Encoding.Latin1.GetString(record.Entry.Name)} is kept beyond its time";
             }
         }
 
-        return ResetSweeper.IsDue(node.Keyspace.Data.Resets) ? "stored counter resets are kept beyond their time" : null;
+        return node.Keyspace.Data.StoredTombstones.Groups
+            .Any(group => group.Origin != default && node.Keyspace.Context.PurgeRule.MayPurgeSome(group))
+            ? "stored counter resets are kept beyond their time"
+            : null;
     }
 
     /// <summary>The records of a key that are in memory, for the trace of a run that failed.</summary>

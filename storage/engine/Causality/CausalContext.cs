@@ -48,6 +48,7 @@ internal sealed class CausalContext
         Horizon = new WriteHorizon(applied);
         Counters = new CounterHistory(data, cluster);
         Backpressure = new TombstoneBackpressure(data, this);
+        PurgeRule = new PurgeRule(this);
     }
 
     /// <summary>The node's clock.</summary>
@@ -76,6 +77,15 @@ internal sealed class CausalContext
 
     /// <summary>Limits the tombstones that streams leave.</summary>
     public TombstoneBackpressure Backpressure { get; }
+
+    /// <summary>Says which tombstones may be purged.</summary>
+    public PurgeRule PurgeRule { get; }
+
+    /// <summary>Whether the node had peers when it stopped.</summary>
+    public bool HadPeers { get; set; }
+
+    /// <summary>Whether the node has peers, as far as it knows. The cluster answers only after the replay.</summary>
+    public bool HasPeers => Cluster.HasAnswered ? !Cluster.IsAlone : HadPeers;
 
     /// <summary>Whose writes this node has heard of.</summary>
     public KnownOrigins Origins { get; } = new();
@@ -243,41 +253,6 @@ internal sealed class CausalContext
         Mention(clear.Partition, clear.Vector.Common);
     }
 
-    /// <summary>Takes out of a record what says nothing any more.</summary>
-    public void Prune(Cell cell, ushort partition)
-    {
-        bool isCovered(Dot dot) =>
-            Faults.HasFlag(ReplicationFault.ForgetTombstones) || IsSettled(partition, dot);
-        cell.Prune(isCovered, StableIn(partition), origin => IsActive(partition, origin));
-    }
-
-    /// <summary>Takes out of a record of a key what says nothing any more: of a copy, what this node removed and all
-    /// owners know.</summary>
-    public void Prune(Cell cell, KeyEntry entry)
-    {
-        if (Presence.IsWhole(entry.Partition))
-        {
-            Prune(cell, entry.Partition);
-            return;
-        }
-
-        bool isKnown = Presence.IsSeen(entry);
-        if (isKnown && cell.Slots.Count > 0)
-        {
-            // Increments reach a cached key only through an owner, which has joined them with the resets.
-            cell.Prune(static _ => true, Stamp.Latest);
-        }
-        else
-        {
-            cell.Prune(_ => isKnown, StableIn(entry.Partition), origin => Cluster.IsActive(entry.Partition, origin));
-        }
-
-        if (isKnown)
-        {
-            Presence.NoteDropped(entry);
-        }
-    }
-
     /// <summary>Whether an origin writes among the active replicas of a partition, or of all: one that was cut off may
     /// still be adding to counters that were reset.</summary>
     public bool IsActive(ushort partition, Origin origin) =>
@@ -285,10 +260,6 @@ internal sealed class CausalContext
 
     /// <summary>Whether some node may have writes that <see cref="StableIn"/> does not wait for.</summary>
     public bool IsAnyNodeAway => !Applied.Base.Entries.All(entry => IsActive(JournalEntry.EveryPartition, entry.Key));
-
-    /// <summary>See <see cref="StoredResets.ObsoleteThrough"/>. The owners have those of a partition that has left this node.</summary>
-    public Stamp ResetsObsoleteThrough(ushort partition, Origin origin) =>
-        !Presence.IsWhole(partition) ? Stamp.Latest : IsActive(partition, origin) ? StableIn(partition) : Stamp.Zero;
 
     /// <summary>Up to where every active replica of a partition has applied everything.</summary>
     public Stamp StableIn(ushort partition)

@@ -24,7 +24,7 @@ internal sealed class TombstoneBackpressure(KeyspaceData data, CausalContext con
     public void Review()
     {
         // Counter resets alone stay below that.
-        bool isFull = data.Tombstones.Weight > Math.Max(TombstonesMin, data.Resets.TombstonesMax);
+        bool isFull = data.Tombstones.Weight > Math.Max(TombstonesMin, data.Tombstones.WeightMax);
         long now = context.Times.ElapsedMilliseconds;
         _waitsSince = !isFull ? null : _hasRepaired ? now : _waitsSince ?? now;
         (_isActive, _hasRepaired) = (now - _waitsSince < PatienceMilliseconds, false);

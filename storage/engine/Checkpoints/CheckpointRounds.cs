@@ -165,11 +165,11 @@ internal sealed class CheckpointRounds(
         _wasTight = isTight;
 
         // What expires is not journaled, and must leave the store all the same.
-        bool isBehind = ahead != 0 || data.DirtyKeys > 0 || data.Tombstones.UnsavedCount > 0 || IsReclaimDue ||
+        bool isBehind = ahead != 0 || data.DirtyKeys > 0 || data.TombstoneRows.UnsavedBytes > 0 || IsReclaimDue ||
             data.Subscriptions is { HasUnsaved: true };
         bool isFlushDue = state.AwaitsFlush || (time.GetElapsedTime(_endAt) >= QuietFor && _end != _quietFlushAt &&
             _end - _flushedTo > AheadMaxWhenQuiet);
-        if (isRequested || (isTime && (isBehind || state.Clears.HasObsoleteRows || ResetSweeper.IsDue(data.Resets))) || ahead >= pace.Bytes || isFlushDue)
+        if (isRequested || (isTime && (isBehind || state.Clears.HasObsoleteRows)) || ahead >= pace.Bytes || isFlushDue)
         {
             (_quietFlushAt, _dueAt) = (isFlushDue ? _end : _quietFlushAt, journal.End);
             (long deletes, bool reclaims) = (journal.Room.Deletes, IsReclaimDue);

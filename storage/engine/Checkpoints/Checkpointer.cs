@@ -37,12 +37,10 @@ internal sealed class Checkpointer
     private readonly WriteBatch _batch = new();
     private readonly KeyRows _rows;
     private readonly CollectionWriter _collections;
-    private readonly RecordWriter _key = new();
     private readonly RecordWriter _value = new();
     private readonly List<Taken> _taken = [];
     private readonly List<KeyEntry> _dirty = [];
     private readonly BlockWriter _blocks;
-    private readonly ResetSweeper _resets;
 
     // The partitions whose slice rows are in the batch.
     private readonly List<ushort> _partitions = [];
@@ -56,7 +54,6 @@ internal sealed class Checkpointer
         (_data, _journal, _store, _state, _effects) = (data, journal, store, state, effects);
         _rows = new KeyRows(data.Types, data.PagesEagerly ? 0 : data.ResidentElementsMax, _batch);
         _blocks = new BlockWriter(_rows);
-        _resets = new ResetSweeper(data, _batch);
         _collections = new CollectionWriter(data, _rows);
     }
 
@@ -75,7 +72,6 @@ internal sealed class Checkpointer
     {
         try
         {
-            _resets.Sweep();
             _data.StoredDeadlines.DeleteOrphans(_batch);
             if (atOnce is null)
             {
@@ -119,7 +115,6 @@ internal sealed class Checkpointer
 
         // In the order of the store, so that the batches of a round do not overlap. What changes again waits for the next round.
         bool[] queued = _data.Partitions.IsQueued;
-        Array.ForEach(_data.Tombstones.FindUnsaved(), partition => queued[partition] = true);
         for (int next = Array.IndexOf(queued, true); next >= 0; next = Array.IndexOf(queued, true, next + 1))
         {
             cancellation.ThrowIfCancellationRequested();
@@ -149,15 +144,13 @@ internal sealed class Checkpointer
     {
         Shard shard = _data.ShardOf(partition);
         TakeAhead(shard, partition);
-        IEnumerable<KeyValuePair<Tombstone, TombstoneChange>> tombstones;
         lock (shard.Lock)
         {
             BeginPurge();
             TakePartition(shard, partition);
-            tombstones = _data.Tombstones.BeginSave(partition);
         }
 
-        WriteTombstones(tombstones);
+        _data.TombstoneRows.Write(partition, _batch);
     }
 
     private void ForEachShard(Action<Shard> action)
@@ -220,7 +213,7 @@ internal sealed class Checkpointer
 
         _dirty.Clear();
         shard.DirtyRows.Clear(partition);
-        _data.Resets.BeginSave(partition);
+        _data.TombstoneRows.BeginSave(partition);
         if (_data.RangeSweeps.HasIn(partition))
         {
             SweepProgress.Save(_data.RangeSweeps, partition, name => shard.Find(_data.HashOf(name), name), _batch);
@@ -232,24 +225,6 @@ internal sealed class Checkpointer
     }
 
     private void BeginPurge() => _data.Purge.Begin(_batch);
-
-    /// <summary>Writes which records hold tombstones now and which no longer do.</summary>
-    private void WriteTombstones(IEnumerable<KeyValuePair<Tombstone, TombstoneChange>> changes)
-    {
-        foreach (((KeyEntry entry, byte[] suffix), TombstoneChange change) in changes)
-        {
-            StorageKeys.WriteTombstone(_key, entry.Partition, entry.Name, suffix);
-            if (change.IsDeleted)
-            {
-                _batch.Delete(_key.Written);
-            }
-            else
-            {
-                new TombstoneRow(entry.Partition, entry.Name, suffix, change.Removed).WriteValue(_value);
-                _batch.Put(_key.Written, _value.Written);
-            }
-        }
-    }
 
     private void TakeDoubted(Shard shard, KeyEntry entry) => HiddenElements.Show(entry, _effects, () => Take(shard, entry));
 
@@ -271,8 +246,8 @@ internal sealed class Checkpointer
         if (entry.Incoming is not null || entry.IsOrphaned)
         {
             // In the same batch, so that a start finds these pages or records after any crash.
-            StorageKeys.WriteTombstone(_key, entry.Partition, entry.Name, [entry.Incoming is null ? StorageKeys.RegisterTag : StorageKeys.IncomingTag]);
-            _batch.Put(_key.Written, default);
+            byte tag = entry.Incoming is null ? StorageKeys.RegisterTag : StorageKeys.IncomingTag;
+            _batch.Put(new Tombstone(entry, [tag]).Key.ToBytes(), default);
         }
 
         taken.Values = _data.ValuePages.Write(entry, _batch, _value);
@@ -288,7 +263,6 @@ internal sealed class Checkpointer
         _data.Objects.Write(_batch);
         _data.LateDeadlines.Write(_batch);
         _data.Subscriptions?.SaveNodeRows(_batch);
-        _data.Resets.Write(_batch);
         long bytes = _batch.ByteCount + ((long)_batch.Count * RowOverheadBytes);
         _peakBatchBytes = Math.Max(bytes, _peakBatchBytes - (_peakBatchBytes / 16));
         _batch.Sort();
@@ -301,8 +275,7 @@ internal sealed class Checkpointer
         // Before anything written since may leave memory: the store counts again.
         _data.Purge.Done(_data.Shards);
         _data.Subscriptions?.EndBatch(isStored: true);
-        _data.Resets.EndBatch(isStored: true);
-        _data.Tombstones.EndSave(_partitions);
+        _partitions.ForEach(_data.TombstoneRows.EndSave);
         _partitions.Clear();
         _blocks.Confirm();
         foreach (Taken taken in _taken)
@@ -372,7 +345,6 @@ internal sealed class Checkpointer
         _batch.Clear();
         _data.Purge.Failed();
         _data.Subscriptions?.EndBatch(isStored: false);
-        _data.Resets.EndBatch(isStored: false);
     }
 
     private struct Taken

@@ -454,7 +454,7 @@ internal sealed class CallDeltas(CausalContext context, CallEffects effects)
     {
         Cell cell = old.ToCell();
         cell.Join(delta);
-        context.Prune(cell, partition);
+        context.PurgeRule.Prune(cell, partition);
         return cell;
     }
 

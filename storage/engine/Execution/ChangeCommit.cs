@@ -1,4 +1,5 @@
 using Marekvs.Abstractions.Hosting;
+using Marekvs.Storage.Engine.Causality;
 using Marekvs.Storage.Engine.Resident;
 
 namespace Marekvs.Storage.Engine.Execution;
@@ -9,8 +10,9 @@ namespace Marekvs.Storage.Engine.Execution;
 /// among the writes of this node.
 /// </summary>
 /// <param name="data">The data.</param>
+/// <param name="context">Says which tombstones may be stored.</param>
 /// <param name="notifications">Tells clients.</param>
-internal sealed class ChangeCommit(KeyspaceData data, Notifications notifications)
+internal sealed class ChangeCommit(KeyspaceData data, CausalContext context, Notifications notifications)
 {
     /// <summary>What notifications call a change whose command only the node knows that ran it.</summary>
     public const string ChangedEvent = "replicated";
@@ -19,6 +21,7 @@ internal sealed class ChangeCommit(KeyspaceData data, Notifications notification
     private const int KeysPerUnload = 16;
 
     private readonly PeerEvents _peers = notifications.Peers;
+    private readonly TombstoneSpill _spill = new(data, context);
 
     /// <summary>Sees each change before anything follows from it, while there are replicas.</summary>
     public Action<CallEffects, ChangeCause, EngineCall?>? Propagate { get; set; }
@@ -50,9 +53,7 @@ internal sealed class ChangeCommit(KeyspaceData data, Notifications notification
         int tombstones = effects.Tombstones.Count;
         if (tombstones > 0 && cause != ChangeCause.Upkeep)
         {
-            data.Doubts.TakeExcess(effects.Tombstones);
-            data.Removals.TakeExcess(effects.Tombstones);
-            data.Resets.TakeExcess(effects.Tombstones);
+            _spill.StoreExcess(effects.Tombstones);
         }
 
         effects.Changed.Clear();
@@ -94,7 +95,10 @@ internal sealed class ChangeCommit(KeyspaceData data, Notifications notification
 
         if (cause != ChangeCause.Upkeep)
         {
-            data.Tombstones.Add(effects.Tombstones);
+            foreach ((KeyEntry entry, byte[] suffix) in effects.Tombstones)
+            {
+                data.Tombstones.Add(new Tombstone(entry, suffix));
+            }
         }
 
         if (cause != ChangeCause.Replay && mayEvict)

@@ -14,7 +14,7 @@ internal sealed class RenamedTombstones(KeyspaceData data, Tombstones tombstones
     /// <param name="replaced">For the destination, the vector that deletes it.</param>
     /// <param name="writer">The origin of the rename.</param>
     public bool Allow(byte[] name, KeyEntry? key, VersionVector? replaced, Origin writer) =>
-        !data.Removals.MayHave(data.HashOf(name)) && (key is null || Array.TrueForAll(data.Tombstones.Of(key), record =>
+        !data.StoredTombstones.MayHaveInRecords(data.HashOf(name)) && (key is null || Array.TrueForAll(data.Tombstones.Of(key), record =>
             IsOfCollection(record.Suffix)
                 ? replaced is null || IsObsolete(tombstones.StateOf(record), replaced, writer)
                 : record is { Suffix: [StorageKeys.IncomingTag], Entry.Incoming: null }));

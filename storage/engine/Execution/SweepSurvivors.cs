@@ -14,7 +14,7 @@ internal sealed class SweepSurvivors(KeyspaceData data, EngineCall call)
     public bool AreFew(KeyEntry entry, HiddenRanges hidden) =>
         entry is { Doubt: null, Elements: { IsPaged: true, Restamp: null } elements } &&
         elements.Counts.Total - hidden.Records <= data.RangeSweeps.Threshold && hidden.Records >= (long)HiddenMin * data.RangeSweeps.Threshold &&
-        !data.Removals.MayHave(entry.Hash) && !StoredKindsOf(elements).Contains(null) &&
+        !data.StoredTombstones.MayHaveInRecords(entry.Hash) && !StoredKindsOf(elements).Contains(null) &&
         !Array.Exists(hidden.Sweeps, static sweep => sweep.NeedsCheckpoint || sweep.LeavesTooMuch);
 
     /// <returns>False if the call has missed data, or the survivors are too large.</returns>

@@ -39,11 +39,11 @@ internal sealed class Tombstones(KeyspaceData data, CausalContext context, ColdR
             Cell cell = StateOf(record).Tombstones.ToCell();
             if (isBeingWritten)
             {
-                context.Prune(cell, entry.Partition);
+                context.PurgeRule.Prune(cell, entry.Partition);
             }
             else
             {
-                context.Prune(cell, entry);
+                context.PurgeRule.Prune(cell, entry);
             }
 
             if (!cell.IsEmpty)

@@ -150,7 +150,7 @@ internal sealed class ChunkJoins(
         bool isDivisible = _isCached || !chunks.HasSeveral;
         for (ChunkList rest = chunks; rest.TryTake(out KeyChunk chunk);)
         {
-            mayScan |= DeclareNeeds(partition, chunk, pins: chunks.HasSeveral) || data.Resets.MayHave(partition, chunk.Name);
+            mayScan |= DeclareNeeds(partition, chunk, pins: chunks.HasSeveral) || data.StoredTombstones.MayHaveResets(partition, chunk.Name);
             isLong |= isDivisible && !mayWait && MayNeedSteps(partition, chunk);
         }
 
@@ -544,7 +544,7 @@ internal sealed class ChunkJoins(
     {
         RecordState state = RecordState.Read(record);
         if (state.Cell is not null || state.IsEmpty || state.FirstDot.Stamp <= _cleared || IsMine(partition, state.FirstDot) ||
-            (state.IsCounter && data.Resets.MayHave(partition, name)))
+            (state.IsCounter && data.StoredTombstones.MayHaveResets(partition, name)))
         {
             return false;
         }
@@ -561,7 +561,7 @@ internal sealed class ChunkJoins(
 
     private void JoinRecord(ushort partition, ReadOnlySpan<byte> name, in StoredElement left, Cell? right, VersionVector theirs)
     {
-        RecordState known = right is null ? left.State : data.Resets.AddTo(left.State, partition, name, left.Suffix, right);
+        RecordState known = right is null ? left.State : data.StoredTombstones.WithResets(left.State, partition, name, left.Suffix, right);
         Cell joined = CausalJoin.Of(
             known.ToCell(), right, dot => IsMine(partition, dot), dot => HasContext && theirs.Covers(dot), context.Clock.Tick());
         bool isValue = left.Suffix[0] == data.Types.Single?.Kind.Tag;
@@ -610,7 +610,7 @@ internal sealed class ChunkJoins(
     private RecordState StateOf(byte[] suffix, in RecordState left, Cell? right, Cell joined, ushort partition)
     {
         Cell pruned = joined.Clone();
-        context.Prune(pruned, partition);
+        context.PurgeRule.Prune(pruned, partition);
         if (_isCached && (_isContinued || _rest is not null) && right is null && !left.IsTombstone)
         {
             // These tombstones say only what the owner knows, and would pile up faster than they are swept.

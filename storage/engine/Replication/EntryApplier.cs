@@ -312,7 +312,7 @@ internal sealed class EntryApplier(
                 Preload.NoteRemovals(RemovedBy(records));
             }
 
-            mayScan |= data.Types.KindOf(records.Tag) is not null && data.Resets.MayAffect(records.Partition, records.Name, records.Delta);
+            mayScan |= data.Types.KindOf(records.Tag) is not null && data.StoredTombstones.MayAffect(records.Partition, records.Name, records.Delta);
             mayScan |= context.Clears.StoredVectorOf(records.Partition)?.Covers(new Dot(entry.Stamp, entry.Origin)) == true;
             if (key is { Value.HasPages: true } && records.Tag == data.Types.Single?.Kind.Tag)
             {
@@ -380,7 +380,7 @@ internal sealed class EntryApplier(
 
     /// <summary>Whether a delete certainly leaves nothing of a collection. Counters and tombstones can outlive it.</summary>
     private bool CoversAll(KeyEntry key, VersionVector delete) =>
-        key.Elements is { HasCounters: false } && !data.Tombstones.HasIn(key.Partition) && !data.Removals.MayHave(key.Hash) &&
+        key.Elements is { HasCounters: false } && !data.Tombstones.HasIn(key.Partition) && !data.StoredTombstones.MayHaveInRecords(key.Hash) &&
         data.Partitions.Find(StoredName.SpaceOf(key.Name), key.Partition) is { } slice &&
         SliceCoverage.IsCovered(context, key.Partition, slice.WrittenThrough, slice.ChangedThrough, delete);
 

@@ -51,7 +51,7 @@ internal sealed class LoadedRows
     {
         if (chunk is not { From.IsEmpty: true, IsLast: true } || KeyspaceData.PartitionOf(chunk.Name) != into.Partition ||
             RemovalChunks.IsClear(chunk) || LargeValueRecord.Is(LargeValueRecord.ValueIn(_data.Types, chunk)) ||
-            _data.Resets.MayHave(into.Partition, chunk.Name))
+            _data.StoredTombstones.MayHaveResets(into.Partition, chunk.Name))
         {
             return false;
         }

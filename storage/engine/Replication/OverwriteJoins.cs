@@ -112,7 +112,7 @@ internal sealed class OverwriteJoins(KeyspaceData data, CausalContext context, C
         if (RemovalOf(entry, RecordCheck.NameIn(data.Types, suffix), cell, overwrite) is { IsEmpty: false } removal)
         {
             cell.Join(removal);
-            context.Prune(cell, entry.Partition);
+            context.PurgeRule.Prune(cell, entry.Partition);
             joins.Put(entry, suffix, RecordState.From(cell));
         }
     }

@@ -167,7 +167,7 @@ internal sealed class PassedDeadlines(KeyspaceData data, CausalContext context, 
 
     private void NoteLate(KeyEntry entry, CallEffects effects)
     {
-        if (data.Tombstones.Weight < data.Resets.TombstonesMax)
+        if (data.Tombstones.Weight < data.Tombstones.WeightMax)
         {
             effects.Tombstones.Add((entry, Tombstones.Late));
         }

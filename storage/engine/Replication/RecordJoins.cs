@@ -312,8 +312,8 @@ internal sealed class RecordJoins(
 
     /// <summary>Adds the stored resets that a delta has to meet. A snapshot is joined without locks, and does without them.</summary>
     private RecordState WithResets(KeyEntry entry, ReadOnlySpan<byte> suffix, in RecordState old, ReadOnlySpan<byte> delta) =>
-        snapshotDigests is null && data.Resets.MayAffect(entry.Partition, entry.Name, delta)
-            ? data.Resets.AddTo(old, entry.Partition, entry.Name, suffix, CellCodec.Read(delta))
+        snapshotDigests is null && data.StoredTombstones.MayAffect(entry.Partition, entry.Name, delta)
+            ? data.StoredTombstones.WithResets(old, entry.Partition, entry.Name, suffix, CellCodec.Read(delta))
             : old;
 
     /// <summary>Whether a delta is the commonest of all: a plain value that takes the place of nothing, or of the plain one
@@ -368,7 +368,7 @@ internal sealed class RecordJoins(
         cell.Join(brought);
         if (snapshotDigests is null)
         {
-            context.Prune(cell, partition);
+            context.PurgeRule.Prune(cell, partition);
         }
 
         RecordState state = RecordState.From(cell);

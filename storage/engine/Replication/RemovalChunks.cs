@@ -26,7 +26,7 @@ internal sealed class RemovalChunks(KeyspaceData data, CausalContext context, Co
 
     /// <summary>Whether there is any in a partition; the lock of its shard is held.</summary>
     public bool HasIn(ushort partition) =>
-        data.Tombstones.HasIn(partition) || data.Resets.HasIn(partition) || data.Removals.HasIn(partition) || context.Clears.HasIn(partition);
+        data.Tombstones.HasIn(partition) || data.StoredTombstones.HasIn(partition) || context.Clears.HasIn(partition);
 
     /// <summary>Those of a partition that are in memory; the lock of its shard is held.</summary>
     public List<byte[]> In(ushort partition)
@@ -61,14 +61,11 @@ internal sealed class RemovalChunks(KeyspaceData data, CausalContext context, Co
     {
         var chunk = new RecordWriter();
         var preload = new Preload(data, reader);
-        IEnumerable<(byte[], byte[], StoredReset?)> stored = data.Resets.In(partition)
-            .Select(static reset => (reset.Name, reset.Suffix, (StoredReset?)reset))
-            .Concat(data.Removals.In(partition).Where(static row => !row.IsOfDoubt).Select(static row => (row.Name, row.Suffix, (StoredReset?)null)));
-        foreach ((byte[] name, byte[] suffix, StoredReset? reset) in stored)
+        foreach (TombstoneRow row in data.StoredTombstones.In(partition).Where(static row => !row.IsOfDoubt))
         {
             try
             {
-                while (!TryWrite(partition, name, suffix, reset, preload, chunk))
+                while (!TryWrite(row, preload, chunk))
                 {
                     preload.Load();
                 }
@@ -132,8 +129,9 @@ internal sealed class RemovalChunks(KeyspaceData data, CausalContext context, Co
 
     /// <summary>Writes a whole record, with its reset if it has one: the peer would take anything missing for deleted.</summary>
     /// <returns>False if something has to be loaded first.</returns>
-    private bool TryWrite(ushort partition, byte[] name, byte[] suffix, StoredReset? reset, Preload preload, RecordWriter chunk)
+    private bool TryWrite(TombstoneRow row, Preload preload, RecordWriter chunk)
     {
+        (ushort partition, byte[] name, byte[] suffix) = (row.Key.Partition, row.Key.Name, row.Key.Suffix);
         lock (data.ShardOf(partition).Lock)
         {
             KeyEntry? entry = preload.NeedKey(partition, name);
@@ -153,7 +151,7 @@ internal sealed class RemovalChunks(KeyspaceData data, CausalContext context, Co
                 ? found.State
                 : default;
             chunk.Clear();
-            if ((reset?.AddTo(rest) ?? rest) is { IsEmpty: false } record)
+            if (row.AddTo(rest) is { IsEmpty: false } record)
             {
                 KeyChunk.Write(chunk, name, suffix, after, [new StoredElement(suffix, record)], WriteRecord);
             }

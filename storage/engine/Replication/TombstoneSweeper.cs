@@ -28,7 +28,8 @@ internal sealed class TombstoneSweeper(
     private readonly PassedDeadlines _deadlines = new(data, context, reader);
     private readonly Preload _preload = new(data, reader);
     private readonly Dictionary<KeyEntry, ExpirySweep> _sweeps = [];
-    private RemovalSweeper? _removals;
+    private readonly TombstoneSpill _spill = new(data, context);
+    private StoredTombstoneSweeper? _stored;
 
     /// <summary>One round, in which no record has more than one turn.</summary>
     /// <exception cref="StorageException">The store failed.</exception>
@@ -44,14 +45,14 @@ internal sealed class TombstoneSweeper(
 
         SweepTable();
         context.Backpressure.Review();
-        (_removals ??= new RemovalSweeper(data, context, reader, record => Prune(record))).Sweep();
+        (_stored ??= new StoredTombstoneSweeper(data, context.PurgeRule, reader, record => Prune(record))).Sweep();
     }
 
     /// <summary>A round between two entries of a replay, if there are too many. It leaves alone whatever depends on the time.</summary>
     /// <exception cref="StorageException">The store failed.</exception>
     public void SweepInReplay()
     {
-        if (data.Tombstones.Weight > data.Resets.TombstonesMax / 2)
+        if (data.Tombstones.IsHalfFull)
         {
             SweepTable();
         }
@@ -155,13 +156,8 @@ internal sealed class TombstoneSweeper(
 
         Cell cell = state.ToCell();
         int before = cell.Dots.Count + cell.Slots.Count + cell.Deadlines.Count;
-        context.Prune(cell, entry);
-        if (context.IsReplaying && context.Presence.IsHeld(entry.Partition) && !data.Resets.MayStore(entry.Partition))
-        {
-            // Nothing is stable in a replay, but this node knows of no peer that its own resets could wait for.
-            cell.Prune(static _ => false, Stamp.Latest, origin => origin.Node == context.Origin.Node);
-        }
-
+        context.PurgeRule.Prune(cell, entry);
+        context.PurgeRule.PruneInReplay(cell, entry.Partition);
         if (!cell.IsVisible && !HasContent(record) && cell.EffectiveDeadline <= context.ReapedThroughOf(entry))
         {
             cell.KeepMarkers();
@@ -182,7 +178,7 @@ internal sealed class TombstoneSweeper(
     {
         if (_deadlines.IsOpen(entry, _effects))
         {
-            return !data.Doubts.TryTake(entry);
+            return !_spill.TryStoreDoubt(entry);
         }
 
         if (!entry.IsDropped)
@@ -231,7 +227,7 @@ internal sealed class TombstoneSweeper(
     /// <returns>Whether the record still holds tombstones.</returns>
     private bool KeepsInMemory(Tombstone record)
     {
-        if (data.Tombstones.Weight <= data.Resets.TombstonesMax / 2 || data.Resets.Take(record.Entry, record.Suffix) is not { } left)
+        if (!data.Tombstones.IsHalfFull || _spill.StoreResets(record) is not { } left)
         {
             return true;
         }
@@ -272,36 +268,32 @@ internal sealed class TombstoneSweeper(
     private static bool HasContent(Tombstone record) =>
         record.Suffix[0] == StorageKeys.RegisterTag && record.Entry.HasContent;
 
-    /// <summary>Brings records in again that held tombstones when the node stopped.</summary>
+    /// <summary>Lists the tombstones that the node had when it stopped.</summary>
     /// <exception cref="StorageException">The store failed.</exception>
     public void Resume(IStore store)
     {
         var supplies = new CallSupplies();
-        long now = context.Times.Read().Passed;
-        KeyEntry? entry = null;
-        HashSet<KeyEntry> doubted = [];
-        using IStoreScan scan = store.Scan([StorageKeys.TombstoneSpace], [StorageKeys.TombstoneSpace + 1]);
-        while (scan.MoveNext())
+        foreach (TombstoneRow row in data.TombstoneRows.Load(store))
         {
-            var row = TombstoneRow.Read(scan.Key, scan.Value);
-            (ushort partition, byte[] name, byte[] suffix, Stamp removed) = row;
-            if (!row.IsListed)
+            (ulong hash, byte[] name, byte[] suffix, _) = row.Key;
+            if (row.IsListed)
             {
-                data.Removals.Keep(data.HashOf(name), removed);
-                continue;
+                reader.LoadUnswept(new ColdKey(hash, row.Key.Partition, name), supplies);
+                data.Tombstones.List(new Tombstone(data.ShardOf(row.Key.Partition).Find(hash, name)!, suffix));
             }
-
-            Shard shard = data.ShardOf(partition);
-            if (entry?.Partition != partition || !entry.Name.AsSpan().SequenceEqual(name))
+            else
             {
-                ulong hash = data.HashOf(name);
-                reader.LoadUnswept(new ColdKey(hash, partition, name), supplies);
-                entry = shard.Find(hash, name)!;
+                data.StoredTombstones.Keep(row.Key, row.Stamp);
             }
+        }
 
+        supplies.Release();
+        long now = context.Times.Read().Passed;
+        foreach (KeyEntry entry in data.Tombstones.All().Select(static record => record.Entry).Distinct())
+        {
+            Shard shard = data.ShardOf(entry.Partition);
             lock (shard.Lock)
             {
-                data.Tombstones.Add(new Tombstone(entry, suffix));
                 _deadlines.Conclude(entry, now, now, _effects);
                 if (entry.IsTouched)
                 {
@@ -311,22 +303,11 @@ internal sealed class TombstoneSweeper(
 
                 if (entry.Doubt is not null)
                 {
-                    doubted.Add(entry);
+                    // It may have begun only now.
+                    data.Tombstones.Add(new Tombstone(entry, Tombstones.Late));
                 }
 
                 _effects.Reset();
-            }
-        }
-
-        supplies.Release();
-        data.Tombstones.MarkSaved();
-
-        // A doubt that has only begun now has no row yet.
-        foreach (KeyEntry key in doubted)
-        {
-            lock (data.ShardOf(key.Partition).Lock)
-            {
-                data.Tombstones.Add(new Tombstone(key, Tombstones.Late));
             }
         }
     }

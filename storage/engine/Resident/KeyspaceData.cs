@@ -40,8 +40,9 @@ internal sealed class KeyspaceData
         Packing = new KeyPacking(this);
         Garbage = new GarbageQueue(times);
         Resident = new ResidentKeys(this, clock, times);
-        Resets = new StoredResets(types, Tombstones, Checkpoints, ShardOf, () => Memory.BytesMax, _hashSeed, residentElementsMax);
-        Removals = new StoredRemovals(Tombstones, Resets, Checkpoints, () => Memory.BatchRows);
+        Tombstones = new TombstoneTable(this);
+        TombstoneRows = new TombstoneRows(this);
+        StoredTombstones = new StoredTombstones(this);
         Doubts = new StoredDoubts(this);
     }
 
@@ -94,13 +95,13 @@ internal sealed class KeyspaceData
     public HeapRoom Room { get; init; } = HeapRoom.OfProcess;
 
     /// <summary>The records that hold what no reader sees.</summary>
-    public TombstoneTable Tombstones { get; } = new();
+    public TombstoneTable Tombstones { get; }
 
     public GarbageQueue Garbage { get; }
 
-    public StoredResets Resets { get; }
+    public TombstoneRows TombstoneRows { get; }
 
-    public StoredRemovals Removals { get; }
+    public StoredTombstones StoredTombstones { get; }
 
     public StoredDoubts Doubts { get; }
 

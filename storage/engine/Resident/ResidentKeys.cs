@@ -107,8 +107,7 @@ internal sealed class ResidentKeys(KeyspaceData data, HybridClock clock, Deadlin
 
         if (wasCounted && !counted)
         {
-            data.Removals.Relist(entry);
-            data.Doubts.Relist(entry);
+            data.StoredTombstones.Relist(entry);
         }
 
         if (entry.Elements is { HasDependents: true })

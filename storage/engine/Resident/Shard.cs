@@ -95,10 +95,10 @@ internal sealed class Shard
 
     public int ResidentKeys => Table.Counts.Resident;
 
-    public long ResidentBytes => Table.Counts.Bytes + UnsavedResetBytes;
+    public long ResidentBytes => Table.Counts.Bytes + UnsavedTombstoneBytes;
 
-    /// <summary>The memory of the <see cref="StoredResets"/> that await a checkpoint.</summary>
-    public long UnsavedResetBytes { get; set; }
+    /// <summary>The memory of the <see cref="TombstoneRows"/> that await a checkpoint.</summary>
+    public long UnsavedTombstoneBytes { get; set; }
 
     public int PackedKeys => Table.Counts.Resident - Table.Counts.Entries;
 

@@ -18,7 +18,7 @@ namespace Marekvs.Storage.Engine.Resident;
 /// 0x15 partition u16 | klen varint | key | suffix  marks a record that holds tombstones, see TombstoneRow
 /// 0x16 letter                                      'o': ObjectIds; 'm': the cursor of an unfinished migration
 /// 0x17 space u16 | hash u64 | object ID u64 | index u32      a page of a large payload, see StoredValue; the hash is its PagedValue.Home
-/// 0x18 partition u16 | origin u32 | klen varint | key | suffix      the reset of that origin's slot in a counter, see StoredReset
+/// 0x18 partition u16 | origin u32 | klen varint | key | suffix      the reset of that origin's slot in a counter, see TombstoneRow
 /// 0x19 partition u16 | key                         a delete that arrived before what it deletes, see StoredClears
 /// 0x20 to 0x23                                     the rows of modules' change subscribers, see DerivedKeys
 /// </code>
@@ -114,57 +114,32 @@ internal static class StorageKeys
     /// <summary>The suffix in the key of an element row.</summary>
     public static ReadOnlySpan<byte> SuffixIn(ReadOnlySpan<byte> row) => row[PrefixBytes..];
 
-    public static void WriteTombstone(
-        RecordWriter writer, ushort partition, ReadOnlySpan<byte> name, ReadOnlySpan<byte> suffix)
-    {
-        writer.Clear();
-        writer.WriteByte(TombstoneSpace);
-        BinaryPrimitives.WriteUInt16BigEndian(writer.Reserve(2), partition);
-        writer.WriteLength(name.Length);
-        writer.WriteBytes(name);
-        writer.WriteBytes(suffix);
-    }
-
-    /// <summary>Where the tombstone rows of a partition begin.</summary>
-    public static byte[] Tombstones(int partition) => [TombstoneSpace, (byte)(partition >> 8), (byte)partition];
-
-    /// <summary>Which record a tombstone's row stands for.</summary>
-    public static (ushort Partition, byte[] Name, byte[] Suffix) ReadTombstone(ReadOnlySpan<byte> row)
-    {
-        var reader = new RecordReader(row[3..]);
-        byte[] name = reader.ReadBytes(reader.ReadLength()).ToArray();
-        return (BinaryPrimitives.ReadUInt16BigEndian(row[1..]), name, row[(3 + reader.Position)..].ToArray());
-    }
-
-    /// <summary>Where the resets of an origin's slots begin in a partition.</summary>
-    public static byte[] Resets(ushort partition, Origin origin)
-    {
-        byte[] row = new byte[ResetPrefix];
-        row[0] = CounterResets;
-        BinaryPrimitives.WriteUInt16BigEndian(row.AsSpan(1), partition);
-        BinaryPrimitives.WriteUInt32BigEndian(row.AsSpan(3), origin.Value);
-        return row;
-    }
-
-    /// <summary>Where they end.</summary>
-    public static byte[] ResetsEnd(ushort partition, Origin origin) =>
-        origin.Value == uint.MaxValue ? Resets((ushort)(partition + 1), default) : Resets(partition, new Origin(origin.Value + 1));
-
-    public static byte[] Reset(ushort partition, Origin origin, ReadOnlySpan<byte> name, ReadOnlySpan<byte> suffix)
+    /// <summary>The key of a <see cref="TombstoneRow"/>. Only that of a reset has an origin.</summary>
+    public static byte[] Tombstone(ushort partition, Origin origin, ReadOnlySpan<byte> name, ReadOnlySpan<byte> suffix)
     {
         var row = new RecordWriter(64);
-        row.WriteBytes(Resets(partition, origin));
+        row.WriteBytes(TombstonePrefix(partition, origin));
         row.WriteLength(name.Length);
         row.WriteBytes(name);
         row.WriteBytes(suffix);
         return row.ToArray();
     }
 
-    /// <summary>The record that a reset belongs to.</summary>
-    public static (ushort Partition, byte[] Name, byte[] Suffix) ReadReset(ReadOnlySpan<byte> row)
+    /// <summary>The range of the tombstone rows with one origin in a partition.</summary>
+    public static (byte[] From, byte[] To) Tombstones(ushort partition, Origin origin)
     {
-        var reader = new RecordReader(row[ResetPrefix..]);
-        return (BinaryPrimitives.ReadUInt16BigEndian(row[1..]), reader.ReadBytes(reader.ReadLength()).ToArray(), reader.ReadRest().ToArray());
+        // No length of a name begins with that many set bits.
+        byte[] prefix = TombstonePrefix(partition, origin);
+        return (prefix, [.. prefix, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF]);
+    }
+
+    public static (ushort Partition, Origin Origin, byte[] Name, byte[] Suffix) ReadTombstone(ReadOnlySpan<byte> row)
+    {
+        bool isReset = row[0] == CounterResets;
+        var origin = new Origin(isReset ? BinaryPrimitives.ReadUInt32BigEndian(row[3..]) : 0);
+        var reader = new RecordReader(row[(isReset ? ResetPrefix : 3)..]);
+        byte[] name = reader.ReadBytes(reader.ReadLength()).ToArray();
+        return (BinaryPrimitives.ReadUInt16BigEndian(row[1..]), origin, name, reader.ReadRest().ToArray());
     }
 
     public static byte[] Slice(int space, ushort partition) => [.. StartOf(Slices, space), (byte)(partition >> 8), (byte)partition];
@@ -187,6 +162,15 @@ internal static class StorageKeys
 
     /// <summary>The suffix of the element in the derived record of its deadline.</summary>
     public static ReadOnlySpan<byte> ElementIn(ReadOnlySpan<byte> derived) => derived[ElementDeadlinePrefix..];
+
+    private static byte[] TombstonePrefix(ushort partition, Origin origin)
+    {
+        byte[] prefix = new byte[ResetPrefix];
+        prefix[0] = origin == default ? TombstoneSpace : CounterResets;
+        BinaryPrimitives.WriteUInt16BigEndian(prefix.AsSpan(1), partition);
+        BinaryPrimitives.WriteUInt32BigEndian(prefix.AsSpan(3), origin.Value);
+        return origin == default ? prefix[..3] : prefix;
+    }
 
     private static byte[] Row(byte table, int space, ulong number, ReadOnlySpan<byte> rest)
     {

@@ -3,20 +3,18 @@ using Marekvs.Abstractions.Crdt;
 namespace Marekvs.Storage.Engine.Resident;
 
 /// <summary>Lets keys with a <see cref="KeyEntry.Doubt"/> leave memory. Only a <see cref="TombstoneRow"/> lists such a key, among the
-/// <see cref="StoredRemovals"/>. Its head row shows the doubt by lacking the deadline that its records have.</summary>
+/// <see cref="StoredTombstones"/>. Its head row shows the doubt by lacking the deadline that its records have.</summary>
 /// <remarks>The key's shard is locked, unless a member is static.</remarks>
 internal sealed class StoredDoubts(KeyspaceData data)
 {
     /// <summary>The table limits the number of its keys, so it keeps only those up to this size.</summary>
     private const int ListedBytesMax = 4 * Tombstone.Bytes;
 
-    private static readonly byte[] Mark = [StorageKeys.LateTag];
-
     /// <summary>Hides the old content of a key that was read with a doubt.</summary>
     public Action<KeyEntry> Hide { get; set; } = null!;
 
     /// <summary>Whether the <see cref="TombstoneTable"/> has no room for further doubts.</summary>
-    public bool AreTooMany => data.Tombstones.Weight >= (ListedMax ?? data.Resets.TombstonesMax / 2);
+    public bool AreTooMany => data.Tombstones.Weight >= (ListedMax ?? data.Tombstones.WeightMax / 2);
 
     /// <summary>Replaces the size of the table from which doubts are stored, in tests.</summary>
     public long? ListedMax { get; set; }
@@ -35,19 +33,10 @@ internal sealed class StoredDoubts(KeyspaceData data)
         return given.Deadline == Cell.NoDeadline ? null : new CellEnding(given.Deadline, KeyEntry.GivenAt(given));
     }
 
-    /// <summary>Takes the doubts that can be stored from the records that a committed change has marked.</summary>
-    public void TakeExcess(List<(KeyEntry Entry, byte[] Suffix)> marked)
-    {
-        if (marked.Exists(static record => record.Entry.Doubt is not null))
-        {
-            marked.RemoveAll(record => record.Suffix is [StorageKeys.LateTag] && TryTake(record.Entry));
-        }
-    }
-
     /// <summary>Takes a key out of the table if it needs the room.</summary>
-    public bool TryTake(KeyEntry entry)
+    public bool TryStore(KeyEntry entry)
     {
-        if (entry is not { IsDropped: false, HasDoubtedDeadline: true, HasContent: true } || !data.Resets.MayStore(entry.Partition))
+        if (entry is not { HasDoubtedDeadline: true, HasContent: true })
         {
             return false;
         }
@@ -62,16 +51,8 @@ internal sealed class StoredDoubts(KeyspaceData data)
         }
 
         data.LateDeadlines.Add(entry.GivenDeadline);
-        data.Removals.Store(new Tombstone(entry, Mark), Stamp.FromUnixMilliseconds(Math.Max(1, entry.GivenDeadline)));
+        data.StoredTombstones.Add(
+            new Tombstone(entry, [StorageKeys.LateTag]), Stamp.FromUnixMilliseconds(Math.Max(1, entry.GivenDeadline)));
         return true;
-    }
-
-    /// <summary>Lists a key again that has lost its content, since such a key must stay in memory.</summary>
-    public void Relist(KeyEntry entry)
-    {
-        if (entry.Doubt is not null)
-        {
-            data.Tombstones.Add(new Tombstone(entry, Mark));
-        }
     }
 }

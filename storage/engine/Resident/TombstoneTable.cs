@@ -1,96 +1,98 @@
-using System.Runtime.InteropServices;
-using Marekvs.Abstractions.Crdt;
-
 namespace Marekvs.Storage.Engine.Resident;
 
 /// <summary>
-/// The records that hold what no reader sees. While another node is away there may be millions, since its return is what
-/// they wait for: so they are looked at in turns, and a checkpoint writes only which came and which went.
-/// <para>The lock of a record's shard is always taken before this one's.</para>
+/// Lists the records with tombstones that pin their keys in memory. Most are pruned within a round trip. A key without
+/// content could not be found in the store, so each also has a <see cref="TombstoneRow"/>, which lists it again after a
+/// restart.
 /// </summary>
-/// <remarks>Records without content belong to no key that the store lists, so they have rows of their own, written
-/// when a tombstone comes and deleted when it goes. While a node is away there may be millions.</remarks>
-internal sealed class TombstoneTable
+/// <remarks>A record is added and removed under the lock of its shard, which is taken before this one's.</remarks>
+internal sealed class TombstoneTable(KeyspaceData data)
 {
     private readonly Lock _lock = new();
-    private readonly SortedDictionary<ushort, HashSet<Tombstone>> _records = [];
+    private readonly SortedDictionary<ushort, Dictionary<TombstoneKey, KeyEntry>> _records = [];
     private readonly Dictionary<KeyEntry, int> _countsByKey = [];
     private readonly Queue<Tombstone> _turns = [];
-    private readonly Dictionary<ushort, TombstoneChanges> _changes = [];
 
     private int _count;
     private long _weight;
-    private long _unsavedCount;
 
     public int Count => Volatile.Read(ref _count);
 
     /// <summary>The sum of <see cref="Tombstone.Weight"/>.</summary>
     public long Weight => Volatile.Read(ref _weight);
 
-    /// <summary>The sum of <see cref="TombstoneChanges.Rows"/>.</summary>
-    public long UnsavedCount => Volatile.Read(ref _unsavedCount);
+    /// <summary>The <see cref="Weight"/> that may stay in memory.</summary>
+    public long WeightMax => data.Memory.WorkingBytes / Tombstone.Bytes;
 
-    /// <summary>Adds a record, which keeps its key in memory. The lock of its shard is held.</summary>
+    /// <summary>Whether tombstones that have to wait become <see cref="StoredTombstones"/>. The other half is for those
+    /// that are pruned at once, or cannot be stored.</summary>
+    public bool IsHalfFull => Weight > WeightMax / 2;
+
+    /// <summary>Adds a record.</summary>
     /// <param name="record">The record.</param>
-    /// <param name="hasRow">Whether it was one of the <see cref="StoredRemovals"/>, so that its row has to be deleted with it.</param>
+    /// <param name="hasRow">Whether it may be one of the <see cref="StoredTombstones"/>, whose row it takes over.</param>
     public void Add(Tombstone record, bool hasRow = false)
+    {
+        if (List(record) || hasRow)
+        {
+            data.TombstoneRows.Put(new TombstoneRow(record.Key, []), isNew: !hasRow);
+        }
+    }
+
+    /// <summary>Removes a record and its row.</summary>
+    public void Remove(Tombstone record)
+    {
+        if (Has(record))
+        {
+            Unlist(record);
+            data.TombstoneRows.Retract(record.Key);
+        }
+    }
+
+    /// <summary>Adds a record without writing its row.</summary>
+    /// <returns>False if it was listed already.</returns>
+    public bool List(Tombstone record)
     {
         lock (_lock)
         {
-            if (!_records.TryGetValue(record.Entry.Partition, out HashSet<Tombstone>? records))
+            if (!_records.TryGetValue(record.Entry.Partition, out Dictionary<TombstoneKey, KeyEntry>? records))
             {
                 _records.Add(record.Entry.Partition, records = []);
             }
 
-            bool isListed = records.TryGetValue(record, out Tombstone known);
-            if (hasRow || !isListed)
-            {
-                _unsavedCount += ChangesOf(record).List(record, hasRow);
-            }
-
-            if (!isListed)
+            if (!records.TryGetValue(record.Key, out KeyEntry? known))
             {
                 _count++;
                 _weight += record.Weight;
             }
-            else if (ReferenceEquals(known.Entry, record.Entry))
+            else if (known == record.Entry)
             {
-                return;
+                return false;
             }
             else
             {
                 // The key was dropped and has come again.
-                records.Remove(known);
-                Pin(known.Entry, -1);
+                Pin(known, -1);
             }
 
-            records.Add(record);
+            records[record.Key] = record.Entry;
             Pin(record.Entry, 1);
             _turns.Enqueue(record);
+            return known is null;
         }
     }
 
-    /// <summary>Adds records; the locks of their shards are held.</summary>
-    public void Add(List<(KeyEntry Entry, byte[] Suffix)> marked)
-    {
-        foreach ((KeyEntry entry, byte[] suffix) in marked)
-        {
-            Add(new Tombstone(entry, suffix));
-        }
-    }
-
-    /// <summary>Removes a record; the lock of its shard is held.</summary>
-    public void Remove(Tombstone record)
+    /// <summary>Removes a record, if it is listed under any entry of its key, and leaves its row.</summary>
+    public void Unlist(Tombstone record)
     {
         lock (_lock)
         {
-            if (!IsKnown(record))
+            if (!_records.TryGetValue(record.Entry.Partition, out Dictionary<TombstoneKey, KeyEntry>? records) ||
+                !records.Remove(record.Key, out KeyEntry? known))
             {
                 return;
             }
 
-            HashSet<Tombstone> records = _records[record.Entry.Partition];
-            records.Remove(record);
             if (records.Count == 0)
             {
                 _records.Remove(record.Entry.Partition);
@@ -103,28 +105,7 @@ internal sealed class TombstoneTable
                 _turns.Clear();
             }
 
-            _unsavedCount += ChangesOf(record).Delete(record);
-            Pin(record.Entry, -1);
-        }
-    }
-
-    /// <summary>Makes a record one of the <see cref="StoredRemovals"/>, whether or not it is listed; the lock of its shard is held.</summary>
-    public void Store(Tombstone record, Stamp removed) => Unlist(record, new TombstoneChange(Removed: removed));
-
-    /// <summary>Has the next checkpoint delete the row of a record that is gone; the lock of its shard is held.</summary>
-    public void DeleteRow(Tombstone record) => Unlist(record, new TombstoneChange(IsDeleted: true));
-
-    /// <summary>The <see cref="StoredRemovals"/> that the store may lack, of one partition or of all.</summary>
-    public List<(Tombstone Record, Stamp Removed)> FindUnsavedRemovals(ushort? partition)
-    {
-        lock (_lock)
-        {
-            return
-            [
-                .. _changes.Where(one => one.Key == (partition ?? one.Key)).SelectMany(static one => one.Value.All)
-                    .Where(static one => one.Value.Removed != Stamp.Zero)
-                    .Select(static one => (one.Key, one.Value.Removed)),
-            ];
+            Pin(known, -1);
         }
     }
 
@@ -135,7 +116,7 @@ internal sealed class TombstoneTable
         {
             while (_turns.TryDequeue(out record))
             {
-                if (IsKnown(record))
+                if (Has(record))
                 {
                     return true;
                 }
@@ -154,11 +135,12 @@ internal sealed class TombstoneTable
         }
     }
 
+    /// <summary>Whether a record is listed; not if its key was dropped and has come again.</summary>
     public bool Has(Tombstone record)
     {
         lock (_lock)
         {
-            return IsKnown(record);
+            return _records.GetValueOrDefault(record.Entry.Partition)?.GetValueOrDefault(record.Key) == record.Entry;
         }
     }
 
@@ -179,7 +161,7 @@ internal sealed class TombstoneTable
     {
         lock (_lock)
         {
-            return _records.TryGetValue(partition, out HashSet<Tombstone>? records) ? [.. records] : [];
+            return _records.ContainsKey(partition) ? [.. RecordsIn(partition)] : [];
         }
     }
 
@@ -188,7 +170,9 @@ internal sealed class TombstoneTable
     {
         lock (_lock)
         {
-            return _countsByKey.TryGetValue(entry, out int count) ? [.. _records[entry.Partition].Where(record => record.Entry == entry).Take(count)] : [];
+            return _countsByKey.TryGetValue(entry, out int count)
+                ? [.. RecordsIn(entry.Partition).Where(record => record.Entry == entry).Take(count)]
+                : [];
         }
     }
 
@@ -196,58 +180,12 @@ internal sealed class TombstoneTable
     {
         lock (_lock)
         {
-            return [.. _records.Values.SelectMany(records => records)];
+            return [.. _records.Keys.SelectMany(RecordsIn)];
         }
     }
 
-    /// <summary>The partitions that have rows to write.</summary>
-    public ushort[] FindUnsaved()
-    {
-        lock (_lock)
-        {
-            return [.. _changes.Keys];
-        }
-    }
-
-    /// <summary>Takes the changes of a partition for a batch; the lock of its shard is held. If the batch fails, the next one gets them too.</summary>
-    public IEnumerable<KeyValuePair<Tombstone, TombstoneChange>> BeginSave(ushort partition)
-    {
-        lock (_lock)
-        {
-            if (!_changes.TryGetValue(partition, out TombstoneChanges? changes))
-            {
-                return [];
-            }
-
-            _unsavedCount -= changes.Rows;
-            return changes.BeginSave();
-        }
-    }
-
-    /// <summary>The store has what was taken of these partitions.</summary>
-    public void EndSave(List<ushort> partitions)
-    {
-        lock (_lock)
-        {
-            foreach (ushort partition in partitions)
-            {
-                if (_changes.TryGetValue(partition, out TombstoneChanges? changes) && changes.EndSave())
-                {
-                    _changes.Remove(partition);
-                }
-            }
-        }
-    }
-
-    /// <summary>All records so far were read from their rows.</summary>
-    public void MarkSaved()
-    {
-        lock (_lock)
-        {
-            _changes.Clear();
-            _unsavedCount = 0;
-        }
-    }
+    private IEnumerable<Tombstone> RecordsIn(ushort partition) =>
+        _records[partition].Select(static record => new Tombstone(record.Value, record.Key.Suffix));
 
     private void Pin(KeyEntry entry, int change)
     {
@@ -257,25 +195,6 @@ internal sealed class TombstoneTable
             _countsByKey.Remove(entry);
         }
     }
-
-    private void Unlist(Tombstone record, TombstoneChange change)
-    {
-        lock (_lock)
-        {
-            Remove(Find(record) ?? record);
-            _unsavedCount += ChangesOf(record).Unlist(record, change);
-        }
-    }
-
-    private TombstoneChanges ChangesOf(Tombstone record) =>
-        CollectionsMarshal.GetValueRefOrAddDefault(_changes, record.Entry.Partition, out _) ??= new TombstoneChanges();
-
-    /// <summary>Whether a record is still one of these; not when its key was dropped and has come again.</summary>
-    private bool IsKnown(Tombstone record) => ReferenceEquals(Find(record)?.Entry, record.Entry);
-
-    private Tombstone? Find(Tombstone record) =>
-        _records.TryGetValue(record.Entry.Partition, out HashSet<Tombstone>? records) &&
-        records.TryGetValue(record, out Tombstone known) ? known : null;
 }
 
 /// <summary>A record that holds what no reader sees.</summary>
@@ -289,9 +208,9 @@ internal readonly record struct Tombstone(KeyEntry Entry, byte[] Suffix)
     /// <summary>Its memory, in units of that.</summary>
     public int Weight => 1 + ((Entry.Name.Length + Suffix.Length) / Bytes);
 
-    public bool Equals(Tombstone other) => Suffix.AsSpan().SequenceEqual(other.Suffix) &&
-        (ReferenceEquals(Entry, other.Entry) ||
-            (Entry.Hash == other.Entry.Hash && Entry.Name.AsSpan().SequenceEqual(other.Entry.Name)));
+    public TombstoneKey Key => new(Entry.Hash, Entry.Name, Suffix);
 
-    public override int GetHashCode() => (int)System.IO.Hashing.XxHash3.HashToUInt64(Suffix, (long)Entry.Hash);
+    public bool Equals(Tombstone other) => Key.Equals(other.Key);
+
+    public override int GetHashCode() => Key.GetHashCode();
 }

@@ -126,7 +126,7 @@ public sealed class StoredRemovalTests : IAsyncDisposable
             Assert.AreEqual((0, 0), (CountRows(site, StorageKeys.TombstoneSpace), site.Keyspace.Data.Tombstones.Count));
             Assert.AreEqual(site.Keyspace.Data.Keys, CountRows(site, StorageKeys.Heads));
             Assert.IsLessThan((command.StartsWith("RENAME", StringComparison.Ordinal) || streams > 1 ? Entries : 0) + 500, CountRows(site, StorageKeys.Elements));
-            Assert.IsFalse(site.Keyspace.Data.Removals.HasIn(Partition));
+            Assert.IsFalse(site.Keyspace.Data.StoredTombstones.HasIn(Partition));
         }
 
         Assert.AreEqual(Sites.Of(A).Partitions.RootOf(Partition), Sites.Of(B).Partitions.RootOf(Partition));
@@ -135,7 +135,7 @@ public sealed class StoredRemovalTests : IAsyncDisposable
     [TestMethod]
     public void RecordPrunedBeforeItsTurn_DoesNotRetainItsKey()
     {
-        var table = new TombstoneTable();
+        TombstoneTable table = A.Keyspace.Data.Tombstones;
         WeakReference key = AddAndRemove(table);
 
         GC.Collect();
@@ -147,8 +147,8 @@ public sealed class StoredRemovalTests : IAsyncDisposable
     private static WeakReference AddAndRemove(TombstoneTable table)
     {
         var record = new Tombstone(new KeyEntry([1], hash: 1, Partition), [1]);
-        table.Add(record);
-        table.Remove(record);
+        table.List(record);
+        table.Unlist(record);
         return new WeakReference(record.Entry);
     }
 

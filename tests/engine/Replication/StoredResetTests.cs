@@ -157,14 +157,16 @@ public sealed class StoredResetTests : IAsyncDisposable
 
         A.Cluster.StableThrough = static (_, now) => now;
         A.Cluster.IsActive = static (_, origin) => origin.Node != 3;
+        await A.Keyspace.TickAsync();
         await A.Keyspace.CheckpointAsync();
         Assert.AreEqual(1000, Rows(A), "their origin may still be adding to them");
 
         A.Cluster.IsActive = static (_, _) => true;
+        await A.Keyspace.TickAsync();
         await A.Keyspace.CheckpointAsync();
         Assert.AreEqual(0, Rows(A));
-        Assert.IsFalse(A.Keyspace.Data.Resets.HasIn(Partition));
-        Assert.AreEqual(0, A.Keyspace.Data.Shards[0].UnsavedResetBytes);
+        Assert.IsFalse(A.Keyspace.Data.StoredTombstones.HasIn(Partition));
+        Assert.AreEqual(0, A.Keyspace.Data.Shards[0].UnsavedTombstoneBytes);
     }
 
     private static int Rows(KeyspaceRunner site) => CountRows(site, StorageKeys.CounterResets);

@@ -38,7 +38,7 @@ public sealed class TombstoneTableTests
 
         runner.Run("BAG.PUT bag more v");
         runner.Run("BAG.FINISH bag more");
-        Assert.AreEqual(1, runner.Keyspace.Data.Tombstones.UnsavedCount);
+        Assert.IsInRange(1, Tombstone.Bytes, runner.Keyspace.Data.TombstoneRows.UnsavedBytes);
     }
 
     [TestMethod]

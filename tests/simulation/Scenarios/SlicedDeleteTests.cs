@@ -163,7 +163,7 @@ public sealed class SlicedDeleteTests
         moving.Active.ToList().ForEach(static member => member.Keyspace.MemoryMax = 2 * 1024 * 1024);
 
         // As in a real cluster. A renewal of the lease brings the resets that the owner has in memory.
-        Array.ForEach(owners, static owner => owner.Keyspace.Data.Resets.MayStore = static _ => true);
+        Array.ForEach(owners, static owner => owner.Keyspace.Context.HadPeers = true);
         int peak = 0;
         moving.Stepped = () => peak = Math.Max(peak, node.Keyspace.Data.Tombstones.Count);
 
