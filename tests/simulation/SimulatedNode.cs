@@ -155,6 +155,8 @@ internal sealed class SimulatedNode : IDisposable
         _keyspace.Faults = _options.Faults;
         _keyspace.Context.PendingDeleteBytesMax = _options.PendingDeleteBytesMax;
         _keyspace.Data.Doubts.ListedMax = _options.StoresEveryDoubt ? 0 : null;
+        _keyspace.Data.Tombstones.WeightMaxInTests = _options.StoresEveryTombstone ? 0 : null;
+        _keyspace.Context.HadPeers |= _options.StoresEveryTombstone;
 
         if (_options.GuardsStore)
         {

@@ -70,6 +70,9 @@ internal sealed record SimulationOptions
     /// <summary>Whether every key with a doubted deadline may leave memory, as on a replica that has many.</summary>
     public bool StoresEveryDoubt { get; init; }
 
+    /// <summary>Whether counter resets and final removals leave memory at once.</summary>
+    public bool StoresEveryTombstone { get; init; }
+
     /// <summary>Whether replicas apply all entries in parts.</summary>
     public bool SplitsEveryEntry { get; init; }
 

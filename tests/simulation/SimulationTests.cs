@@ -45,6 +45,12 @@ public sealed class SimulationTests
         ["stored-deletes"] = static seed => (seed % 2 == 0 ? SimulationOptions.WithNewcomers(seed) : SimulationOptions.From(seed)) with { PendingDeleteBytesMax = 0 },
         ["stored-doubts"] = static seed =>
             SimulationOptions.From(seed) with { Families = Workload.Expiring, StoresEveryDoubt = true, IsCold = true, PromotesCollections = true, CheckpointMilliseconds = 100 },
+        ["stored-tombstones"] = static seed => SimulationOptions.From(seed) with
+        {
+            StoresEveryTombstone = true,
+            FailsCheckpoints = seed % 3 == 1,
+            InterruptsCheckpoints = seed % 3 == 2,
+        },
         ["failing-checkpoints"] = static seed =>
             (seed % 2 == 0 ? SimulationOptions.WithNewcomers(seed) with { PendingDeleteBytesMax = 0 } : SimulationOptions.From(seed)) with { FailsCheckpoints = true },
         ["interrupted-checkpoints"] = static seed =>
@@ -69,6 +75,10 @@ public sealed class SimulationTests
     [TestMethod]
     public void Cluster_AtThePaceOfRealNodes_IsTheSameWithinTwoSeconds() =>
         RunMany((1, UsualSeeds), "usual");
+
+    [TestMethod]
+    public void StoredTombstones_ManySeeds_BecomeTheSameAndLoseNothing() =>
+        RunMany((1, StreamSeeds), "stored-tombstones");
 
     [TestMethod]
     public void Arrays_ManySeeds_BecomeTheSameAndLoseNothing() => RunMany((1, FamilySeeds), "arrays");

@@ -8,7 +8,7 @@ namespace Marekvs.Storage.Engine.Causality;
 /// <list type="bullet">
 /// <item>A removed dot goes once the applied vector covers it.</item>
 /// <item>A final removal goes once it is stable.</item>
-/// <item>A counter reset goes once it is stable and its origin is active: an absent one may still add to the slot.</item>
+/// <item>A counter reset goes once it is stable and its origin is active: an absent one may add to the slot.</item>
 /// <item>Outside the partitions that this node has whole, a tombstone goes once the owners have it.</item>
 /// </list>
 /// </summary>
@@ -40,7 +40,8 @@ internal sealed class PurgeRule(CausalContext context)
         }
         else
         {
-            cell.Prune(_ => isKnown, context.StableIn(partition), origin => context.Cluster.IsActive(partition, origin));
+            cell.Prune(
+                _ => isKnown, context.StableIn(partition), origin => context.Cluster.IsActive(partition, origin));
         }
 
         if (isKnown)
@@ -49,7 +50,7 @@ internal sealed class PurgeRule(CausalContext context)
         }
     }
 
-    /// <summary>Nothing is stable in a replay. But a node that knows of no peer has nobody to keep its own resets for.</summary>
+    /// <summary>Nothing is stable in a replay. But a node without peers has nobody to keep its own resets for.</summary>
     public void PruneInReplay(Cell cell, ushort partition)
     {
         if (context.IsReplaying && context.Presence.IsHeld(partition) && !context.HasPeers)
@@ -65,7 +66,8 @@ internal sealed class PurgeRule(CausalContext context)
     {
         // A stable deadline need not be final yet.
         (ushort partition, Stamp stamp) = (row.Key.Partition, row.Stamp);
-        bool isOpen = row.IsOfDoubt && context.Presence.IsWhole(partition) && stamp.UnixMilliseconds > context.ReapedThrough;
+        bool isOpen = row.IsOfDoubt && context.Presence.IsWhole(partition) &&
+            stamp.UnixMilliseconds > context.ReapedThrough;
         return !isOpen && IsDue(partition, row.Key.Origin, stamp);
     }
 

@@ -4,8 +4,8 @@ using Marekvs.Storage.Engine.Resident;
 
 namespace Marekvs.Storage.Engine.Execution;
 
-/// <summary>Keeps the <see cref="TombstoneTable"/> within its limit, by turning counter resets, final removals and doubts
-/// into <see cref="StoredTombstones"/>. The shards of their keys are locked.</summary>
+/// <summary>Keeps the <see cref="TombstoneTable"/> within its limit, by turning counter resets, final removals and
+/// doubts into <see cref="StoredTombstones"/>. The shards of their keys are locked.</summary>
 internal sealed class TombstoneSpill(KeyspaceData data, CausalContext context)
 {
     /// <summary>Stores the excess of the records that a committed change has marked, and unmarks them.</summary>
@@ -26,14 +26,15 @@ internal sealed class TombstoneSpill(KeyspaceData data, CausalContext context)
     /// <summary>Stores the doubt of a key if the table needs the room.</summary>
     public bool TryStoreDoubt(KeyEntry entry) => MayStore(entry) && data.Doubts.TryStore(entry);
 
-    /// <summary>Moves the resets out of a record. That changes no digest and nothing visible, but the key must be settled
-    /// afterwards.</summary>
+    /// <summary>Moves the resets out of a record. That changes no digest and nothing visible, but the key must be
+    /// settled afterwards.</summary>
     /// <returns>What is left; null if the record is not eligible.</returns>
     public RecordState? StoreResets(Tombstone record)
     {
         (KeyEntry entry, byte[] suffix) = record;
         bool isValue = suffix[0] == data.Types.Single?.Kind.Tag;
-        if (!MayStore(entry) || data.Types.KindOf(suffix[0]) is null || !(isValue || entry.Elements?.Knows(suffix) == true))
+        if (!MayStore(entry) || data.Types.KindOf(suffix[0]) is null ||
+            !(isValue || entry.Elements?.Knows(suffix) == true))
         {
             return null;
         }
@@ -66,7 +67,7 @@ internal sealed class TombstoneSpill(KeyspaceData data, CausalContext context)
 
     private static bool HasFinal(Cell cell) => cell.Dots.Any(static dot => dot.State == DotState.Final);
 
-    /// <summary>The tombstones of a cached key go with that key, and those of a standalone node wait for nobody.</summary>
+    /// <summary>A cached key's tombstones go with that key, and a standalone node's wait for nobody.</summary>
     private bool MayStore(KeyEntry entry) =>
         !entry.IsDropped && context.HasPeers && context.Presence.IsHeldOrMoving(entry.Partition);
 

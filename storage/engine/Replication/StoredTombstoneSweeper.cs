@@ -4,20 +4,21 @@ using Marekvs.Storage.Engine.Resident;
 
 namespace Marekvs.Storage.Engine.Replication;
 
-/// <summary>Purges <see cref="StoredTombstones"/>. A reset's row is deleted; a tombstone that is still in its record returns
-/// to the <see cref="TombstoneTable"/>, to be pruned.</summary>
+/// <summary>Purges <see cref="StoredTombstones"/>. A reset's row is deleted; a tombstone that is still in its record
+/// returns to the <see cref="TombstoneTable"/>, to be pruned.</summary>
 /// <param name="data">The data.</param>
 /// <param name="rule">Says what may be purged.</param>
 /// <param name="reader">Loads the keys.</param>
 /// <param name="prune">Gives a record of the table its turn at once, so that its key is not kept in memory.</param>
-internal sealed class StoredTombstoneSweeper(KeyspaceData data, PurgeRule rule, ColdReader reader, Action<Tombstone> prune)
+internal sealed class StoredTombstoneSweeper(
+    KeyspaceData data, PurgeRule rule, ColdReader reader, Action<Tombstone> prune)
 {
     private const int RowsPerRound = 8 * 1024;
 
     private readonly Preload _preload = new(data, reader);
     private IEnumerator<TombstoneRow>? _rows;
 
-    /// <summary>The value of <see cref="CheckpointRequests.Completed"/> when it had to pause, or had seen all rows.</summary>
+    /// <summary><see cref="CheckpointRequests.Completed"/> when it had to pause, or had seen all rows.</summary>
     private long _pausedAt = -1;
 
     /// <exception cref="StorageException">The store failed; the next round starts from the first row.</exception>
@@ -29,8 +30,8 @@ internal sealed class StoredTombstoneSweeper(KeyspaceData data, PurgeRule rule, 
             return;
         }
 
-        IEnumerator<TombstoneRow> rows =
-            _rows ?? data.StoredTombstones.Groups.Where(rule.MayPurgeSome).SelectMany(data.StoredTombstones.Sweep).GetEnumerator();
+        IEnumerator<TombstoneRow> rows = _rows ?? data.StoredTombstones.Groups.Where(rule.MayPurgeSome)
+            .SelectMany(data.StoredTombstones.Sweep).GetEnumerator();
         bool hasBegun = _rows is not null;
         _rows = null;
         for (int left = RowsPerRound; left > 0; left--, hasBegun = true)

@@ -3,7 +3,7 @@ using Marekvs.Abstractions.Crdt;
 namespace Marekvs.Storage.Engine.Resident;
 
 /// <summary>Lets keys with a <see cref="KeyEntry.Doubt"/> leave memory. Only a <see cref="TombstoneRow"/> lists such a key, among the
-/// <see cref="StoredTombstones"/>. Its head row shows the doubt by lacking the deadline that its records have.</summary>
+/// <see cref="StoredTombstones"/>. Its head row shows the doubt by lacking the deadline of its records.</summary>
 /// <remarks>The key's shard is locked, unless a member is static.</remarks>
 internal sealed class StoredDoubts(KeyspaceData data)
 {

@@ -41,14 +41,16 @@ internal sealed class StoredTombstones(KeyspaceData data)
         MayHaveResets(partition, name) && !CellCodec.TryReadSimple(delta, out _, out _, out _) &&
         CellCodec.Read(delta).Slots.Count > 0;
 
-    /// <summary>Adds to a record the resets of the slots that are about to be joined into it. It may read the store.</summary>
+    /// <summary>Adds the resets of the slots that are about to be joined into a record. It may read the store.</summary>
     public RecordState WithResets(
         RecordState record, ushort partition, ReadOnlySpan<byte> name, ReadOnlySpan<byte> suffix, Cell brought)
     {
         foreach (CounterSlot slot in brought.Slots)
         {
             // A slot that the record has was joined with the row when it came, or is of a later generation.
-            bool isJoined = record.IsCounter ? record.Origin == slot.Origin : record.Cell?.FindSlot(slot.Origin) is not null;
+            bool isJoined = record.IsCounter
+                ? record.Origin == slot.Origin
+                : record.Cell?.FindSlot(slot.Origin) is not null;
             if (!isJoined && FindGroup(partition, slot.Origin) is { } group &&
                 data.HashOf(partition, name) is var hash && group.MayHave(hash))
             {

@@ -16,7 +16,7 @@ internal sealed class TombstoneGroup(ushort partition, Origin origin)
 
     public Stamp Oldest { get; private set; } = Stamp.Latest;
 
-    /// <summary>Replaces this group after the running sweep. It has the rows that were kept or added meanwhile.</summary>
+    /// <summary>Replaces this group after the running sweep. It has the rows kept or added meanwhile.</summary>
     public TombstoneGroup? Successor { get; set; }
 
     public bool MayHave(ulong hash) => (_filter[hash / 64 % Words] & (1UL << (int)(hash % 64))) != 0;

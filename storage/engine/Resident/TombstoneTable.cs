@@ -22,7 +22,9 @@ internal sealed class TombstoneTable(KeyspaceData data)
     public long Weight => Volatile.Read(ref _weight);
 
     /// <summary>The <see cref="Weight"/> that may stay in memory.</summary>
-    public long WeightMax => data.Memory.WorkingBytes / Tombstone.Bytes;
+    public long WeightMax => WeightMaxInTests ?? (data.Memory.WorkingBytes / Tombstone.Bytes);
+
+    public long? WeightMaxInTests { get; set; }
 
     /// <summary>Whether tombstones that have to wait become <see cref="StoredTombstones"/>. The other half is for those
     /// that are pruned at once, or cannot be stored.</summary>
@@ -30,7 +32,7 @@ internal sealed class TombstoneTable(KeyspaceData data)
 
     /// <summary>Adds a record.</summary>
     /// <param name="record">The record.</param>
-    /// <param name="hasRow">Whether it may be one of the <see cref="StoredTombstones"/>, whose row it takes over.</param>
+    /// <param name="hasRow">Whether it may have a row already, as one of the <see cref="StoredTombstones"/>.</param>
     public void Add(Tombstone record, bool hasRow = false)
     {
         if (List(record) || hasRow)

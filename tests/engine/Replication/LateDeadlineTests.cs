@@ -197,7 +197,8 @@ public sealed class LateDeadlineTests
         add(first: 3000);
         Sites.Pull(sites.A, sites.B);
 
-        for (int round = 0; round < 50 && (sites.A.Keyspace.Data.Tombstones.Count > 0 || sites.A.Keyspace.Data.StoredTombstones.Groups.Any()); round++)
+        for (int round = 0; round < 50 && (sites.A.Keyspace.Data.Tombstones.Count > 0 ||
+            sites.A.Keyspace.Data.StoredTombstones.Groups.Any()); round++)
         {
             await (restarts && round == 1 ? RestartAsync(sites.A) : sites.A.Keyspace.CheckpointAsync());
             sites.A.Cluster.StableThrough = static (_, now) => now;
