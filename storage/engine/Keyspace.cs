@@ -111,6 +111,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
                 QuietMilliseconds = options.CounterTrimQuietMilliseconds,
             },
             Room = options.Room,
+            IsArchived = options.IsArchived,
             PagesEagerly = options.PagesEagerly,
             CommitsEachPartition = options.CommitsEachPartition,
             LargeKeys = new LargeKeyLimits(options.LargeKeyRecords, options.SentWholeBytes) { SplitsEveryEntry = options.SplitsEveryEntry },
@@ -119,7 +120,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         _data.Packing.IsEager = options.PacksEagerly;
         var counts = new CallCounts();
         _reader = new ColdReader(_data, store, counts, options.ReaderThreads, options.RunsInline, logger);
-        _learner = new StoredKeyLearner(_data, store, options.RunsInline, logger);
+        _learner = new StoredKeyLearner(_data, store, logger);
 
         // What is applied, here and elsewhere.
         Origin origin = state?.Origin.Node == options.Node ? state.Origin : new Origin(options.Node, 1);
@@ -144,8 +145,6 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
                 _data, _context, _reader, _tombstones, _notifications, _refusals, locks, NewRandom())),
         ];
         _changes = new ChangeCommit(_data, _notifications);
-        _data.Moves.HasReplicas = () => _changes.Propagate is not null;
-        _data.HasFollowers = () => options.IsArchived || _data.Moves.HasReplicas();
         var expiry = new Expiry(_context, _changes);
         var commit = new CallCommit(_data, _context, journal, _changes, expiry, options.EntryBytesMax);
         var outside = new OutsideCall(_data, _context, NewRandom, time);
@@ -164,7 +163,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         _trims = new RangeSweeper(_data, new SweepSlices(_data, _reader, _changes, sweeping));
 
         // Peers.
-        ApplyLock applyLock = ApplyLock;
+        ApplyLock applyLock = ApplyLock = new ApplyLock(_data);
         var watches = new PartitionWatches();
         StreamCursors cursors = _remembered.Cursors;
         _sweeper = new TombstoneSweeper(_data, _context, _reader, _tombstones, _changes);
@@ -213,7 +212,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         Export = new KeyspaceExport(_data, _context, store, _rounds, locks, feed, time, _sliced.Commits);
         _loader = new BulkLoader(
             _data, _context, store, journal, _tombstones, _rounds, _exchange,
-            () => Backup.Retained != long.MaxValue || _changes.Propagate is not null, applyLock);
+            () => Backup.Retained != long.MaxValue || _data.HasReplicas, applyLock);
         _whenFailed = Task.WhenAny(journal.WhenFailed, _rounds.WhenStoreFailed);
         var flushes = new FlushSweeper(_data, _context.Clears, _reader, _tombstones, _changes);
         _data.Unswept.SweepKey = flushes.Sweep;
@@ -301,7 +300,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
 
     bool IReplica.IsSavingIncarnation => !_incarnationSaved.IsCompleted;
 
-    internal ApplyLock ApplyLock { get; } = new();
+    internal ApplyLock ApplyLock { get; }
 
     /// <inheritdoc/>
     public IKeyCopies Copies => _copies;
@@ -532,7 +531,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         }
         catch
         {
-            keyspace?._learner.Dispose();
+            keyspace?._data.Jobs.StopAsync().GetAwaiter().GetResult();
             keyspace?._reader.Dispose();
             keyspace?._data.Digests.Dispose();
             journal.Dispose();
@@ -716,7 +715,6 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
             }
         }
 
-        _learner.Dispose();
         await _reader.DisposeAsync().ConfigureAwait(false);
         _data.Digests.Dispose();
         _syncer.Dispose();

@@ -508,7 +508,7 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
     protected override void CheckWrites(long bytes) => _effects.Limit.Check(bytes / 2);
 
     /// <summary>Where others could see a part of a transaction or script, it stays in memory until it overflows.</summary>
-    private bool MayRunInSlices => !_runsCommands || (MayOverflow && IsAlone && !_data.HasFollowers());
+    private bool MayRunInSlices => !_runsCommands || (MayOverflow && IsAlone && !_data.HasFollowers);
 
     public override bool HasRunInSlices => !_runsCommands && _ticket is { HasRunInSlices: true };
 
@@ -898,7 +898,7 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
         bool isCostlyToCopy = Direct.IsActive && SeenUnswept(source) is { Elements.IsPaged: true, Value.IsVisible: false };
 
         // Redis replicas get a change key by key, in no order, so a RENAME has to be all of it.
-        if (!(isValue || isCostlyToCopy || IsLarge(source)) || Flushes.HasAny || (_data.Moves.HasReplicas() && (_runsCommands || !_effects.IsEmpty)) ||
+        if (!(isValue || isCostlyToCopy || IsLarge(source)) || Flushes.HasAny || (_data.HasReplicas && (_runsCommands || !_effects.IsEmpty)) ||
             StoredName.SpaceOf(StoredNameOf(source)) != StoredName.SpaceOf(StoredNameOf(destination)))
         {
             return false;

@@ -18,6 +18,7 @@ internal sealed class FlushCommit(KeyspaceData data, CausalContext context, Chan
     /// <returns>The spaces that were dropped whole.</returns>
     public List<int> Apply(PendingClear flush, bool isOwn)
     {
+        Array.ForEach(data.Shards, static shard => shard.AssertLocked());
         ClearVector vector = flush.Vector;
         data.Unswept.LatestFlush++;
         List<int> emptied = vector.Space is null && data.Unswept.IsEmpty && (isOwn || CoversAll(vector)) ? DropAll() : [];

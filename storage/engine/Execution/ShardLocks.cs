@@ -1,4 +1,5 @@
 using System.Numerics;
+using Marekvs.Abstractions;
 using Marekvs.Abstractions.Commands;
 using Marekvs.Storage.Engine.Resident;
 
@@ -170,9 +171,12 @@ internal sealed class ShardLocks(Shard[] shards)
 
     public void Enter(ulong mask)
     {
+        int highest = Array.FindLastIndex(shards, static shard => shard.Lock.IsHeldByCurrentThread);
         for (; mask != 0; mask &= mask - 1)
         {
-            First(mask).Lock.Enter();
+            Shard shard = First(mask);
+            Invariant.That(shard.Lock.IsHeldByCurrentThread || shard.Index >= highest, "shards are locked in ascending order");
+            shard.Lock.Enter();
         }
     }
 

@@ -20,8 +20,8 @@ internal sealed class SweepSlices(KeyspaceData data, ColdReader reader, ChangeCo
     /// <summary>The elements that are visited while a lock is held.</summary>
     private int Length { get; } = Math.Clamp(data.RangeSweeps.Threshold / 8, 1, LargeKeyLimits.SliceRecordsMax);
 
-    /// <summary>Counts the empty records that stand for removed rows of paged collections.</summary>
-    public (int Count, long NameBytes) Emptied { get; set; }
+    /// <summary>The memory of the empty records that stand for removed rows of paged collections until a checkpoint.</summary>
+    public long EmptiedBytes { get; set; }
 
     /// <summary>Runs one slice, and completes the sweep after its last.</summary>
     /// <param name="sweep">The sweep.</param>
@@ -114,9 +114,6 @@ internal sealed class SweepSlices(KeyspaceData data, ColdReader reader, ChangeCo
         // A sweep that is not hidden may remove the elements of those that are.
         HiddenRanges? hidden = elements.Hidden?.Sweeps.Contains(sweep) == true ? elements.Hidden : null;
         elements.Hidden = null;
-
-        // An index leads to all leaves in turn. If most elements go, each leaf would be copied several times before it is empty.
-        sweep.Uncompacted ??= isByIndex && !elements.IsPaged && 2 * sweep.Tombstone.Count > elements.CountOf(sweep.Kind.Tag) ? entry : null;
         int removed = Remove(sweep, entry, count);
         (elements.Hidden, sweep.Remaining) = (hidden, sweep.Remaining - removed);
         if (elements.IsPaged && removed == count)
@@ -190,7 +187,6 @@ internal sealed class SweepSlices(KeyspaceData data, ColdReader reader, ChangeCo
         (Collection elements, CallEffects effects, int removed) = (entry.Elements!, call.Effects, 0);
         try
         {
-            elements.Tree.DeferCompaction(sweep.Uncompacted is not null);
             for (int i = 0; i < count; i++)
             {
                 (byte[] suffix, RecordState state) = _records[i];
@@ -204,7 +200,7 @@ internal sealed class SweepSlices(KeyspaceData data, ColdReader reader, ChangeCo
 
             for (int step = 0; elements.IsPaged && step < effects.Steps.Count; step++)
             {
-                Emptied = (Emptied.Count + 1, Emptied.NameBytes + effects.SuffixOf(effects.Steps[step]).Length);
+                EmptiedBytes += LargeKeyLimits.RecordCost + effects.SuffixOf(effects.Steps[step]).Length;
             }
 
             return removed;
@@ -213,10 +209,6 @@ internal sealed class SweepSlices(KeyspaceData data, ColdReader reader, ChangeCo
         {
             effects.Undo();
             throw;
-        }
-        finally
-        {
-            elements.Tree.DeferCompaction(false);
         }
     }
 }

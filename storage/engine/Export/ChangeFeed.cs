@@ -38,7 +38,7 @@ internal sealed class ChangeFeed(
             ChangeCommands[] commands = Array.ConvertAll(data.Shards, _ => new ChangeCommands(
                 data, partitions, new KeyCommands(data, reader, newCall(), new ReplicaCommands(backlog.Placeholder))));
             _targets = [.. _targets.Where(static target => target.Backlog.Ending is null), new Target(backlog, partitions, commands)];
-            (changes.Propagate, changes.PropagateFlush) = (Tell, AppendFlush);
+            (changes.Propagate, changes.PropagateFlush, data.HasReplicas) = (Tell, AppendFlush, true);
         }
     }
 
@@ -105,7 +105,7 @@ internal sealed class ChangeFeed(
 
         if (!isAnyOpen)
         {
-            changes.Propagate = null;
+            (changes.Propagate, data.HasReplicas) = (null, false);
         }
     }
 

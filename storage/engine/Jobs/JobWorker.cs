@@ -22,7 +22,7 @@ internal sealed class JobWorker(JobScheduler scheduler)
     /// <summary>Whether the scheduler's ticks start runs. Otherwise only requests do.</summary>
     public bool IsPeriodic { get; init; } = true;
 
-    /// <summary>Whether a run of several rounds gets its own thread, because it would block the pool for long.</summary>
+    /// <summary>Whether a run gets its own thread, because it would block the pool for long.</summary>
     public bool IsLongRunning { get; init; }
 
     /// <summary>Whether, in a scheduler that is not paced, a tick runs only one round and <see cref="Wake"/> does
@@ -30,6 +30,8 @@ internal sealed class JobWorker(JobScheduler scheduler)
     public bool IsIncremental { get; init; }
 
     public bool IsRunning => _current is not null;
+
+    public bool IsStopped => _stopped.Task.IsCompleted;
 
     /// <summary>Whether the last round has failed, so that waiting for this worker may be in vain.</summary>
     public bool HasFailed => _failure is not null;
@@ -142,12 +144,11 @@ internal sealed class JobWorker(JobScheduler scheduler)
         {
             try
             {
-                bool hasMore = await scheduler.Start(RunRoundAsync).ConfigureAwait(false);
+                // Most ticks find nothing to do, which is not worth a thread.
+                bool hasMore = await StartAsync(isLong: !IsPeriodic).ConfigureAwait(false);
                 while (hasMore && !isOneRound)
                 {
-                    hasMore = await (IsLongRunning && !scheduler.IsInline
-                        ? Task.Factory.StartNew(RunToEnd, default, TaskCreationOptions.LongRunning, TaskScheduler.Default)
-                        : scheduler.Start(RunRoundAsync)).ConfigureAwait(false);
+                    hasMore = await StartAsync(isLong: true).ConfigureAwait(false);
                 }
             }
             catch (Exception e) when (OutOfMemoryGuard.Matches(e))
@@ -162,6 +163,10 @@ internal sealed class JobWorker(JobScheduler scheduler)
             ended.SetResult(failure);
         }
     }
+
+    private Task<bool> StartAsync(bool isLong) => isLong && IsLongRunning && !IsStopped && !scheduler.IsInline
+        ? Task.Factory.StartNew(RunToEnd, default, TaskCreationOptions.LongRunning, TaskScheduler.Default)
+        : scheduler.Start(RunRoundAsync);
 
     private bool RunToEnd()
     {
@@ -178,7 +183,7 @@ internal sealed class JobWorker(JobScheduler scheduler)
         (bool hasMore, Exception? failure) = (false, null);
         foreach (Job job in _jobs)
         {
-            if (_stopped.Task.IsCompleted)
+            if (IsStopped)
             {
                 _failure = new StorageException("The store is closing.");
                 return false;
@@ -215,7 +220,7 @@ internal sealed class JobWorker(JobScheduler scheduler)
                 ExceptionDispatchInfo.Throw(failure);
             }
 
-            if (_stopped.Task.IsCompleted)
+            if (IsStopped)
             {
                 return true;
             }

@@ -254,7 +254,7 @@ internal sealed class SlicedCommand(SliceServices services, Reservation reservat
 
         if (_file.Keys.Count > 0)
         {
-            if (reservation.IsOfTransaction && (!services.Context.Cluster.IsAlone || services.Data.HasFollowers()))
+            if (reservation.IsOfTransaction && (!services.Context.Cluster.IsAlone || services.Data.HasFollowers))
             {
                 services.Logger.LogWarning("A transaction or script did not fit in memory and runs in slices. Readers on replicas can see it in part.");
             }

@@ -1,3 +1,6 @@
+using Marekvs.Abstractions;
+using Marekvs.Storage.Engine.Resident;
+
 namespace Marekvs.Storage.Engine.Replication;
 
 /// <summary>
@@ -7,7 +10,7 @@ namespace Marekvs.Storage.Engine.Replication;
 /// <remarks>It is reentrant, but cannot be upgraded, and is acquired before any lock shard. A holder that may read the store
 /// announces a <i>scan</i>, so that the protocol thread does not wait for it.</remarks>
 #pragma warning disable CA1001 // Its wait handles are created on contention only, and are finalized.
-internal sealed class ApplyLock
+internal sealed class ApplyLock(KeyspaceData data)
 #pragma warning restore CA1001
 {
     private const int PollMilliseconds = 1;
@@ -23,12 +26,21 @@ internal sealed class ApplyLock
     public bool IsHeld => _lock.IsReadLockHeld || _lock.IsWriteLockHeld;
 
     /// <param name="mayWait">False to give up after a millisecond.</param>
-    public bool TryEnterShared(bool mayWait) => _lock.TryEnterReadLock(mayWait ? Timeout.Infinite : PollMilliseconds);
+    public bool TryEnterShared(bool mayWait)
+    {
+        if (mayWait)
+        {
+            AssertOrder();
+        }
+
+        return _lock.TryEnterReadLock(mayWait ? Timeout.Infinite : PollMilliseconds);
+    }
 
     public void ExitShared() => _lock.ExitReadLock();
 
     public ExclusiveScope Exclusive()
     {
+        AssertOrder();
         _lock.EnterWriteLock();
         return new ExclusiveScope(_lock);
     }
@@ -54,6 +66,11 @@ internal sealed class ApplyLock
     public void BeginScan() => Interlocked.Increment(ref _scans);
 
     public void EndScan() => Interlocked.Decrement(ref _scans);
+
+    /// <summary>In inline mode, a parked call runs the work that it waits for before it releases its shards.</summary>
+    private void AssertOrder() => Invariant.That(
+        !Array.Exists(data.Shards, static shard => shard.Lock.IsHeldByCurrentThread) || IsHeld || data.Jobs.IsInline,
+        "the apply lock is acquired before any shard lock");
 
     public readonly ref struct ExclusiveScope(ReaderWriterLockSlim held)
     {

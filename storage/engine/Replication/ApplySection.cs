@@ -1,3 +1,4 @@
+using Marekvs.Abstractions;
 using Marekvs.Storage.Engine.Execution;
 
 namespace Marekvs.Storage.Engine.Replication;
@@ -14,6 +15,7 @@ internal ref struct ApplySection(ShardLocks locks, ApplyLock applyLock)
     /// <param name="mayWait">False to give up on a shard that stays locked.</param>
     public bool TryEnter(ulong mask, bool mayWait)
     {
+        Invariant.That(applyLock.IsHeld, "a peer's write is applied under the apply lock");
         for (; mask != 0; mask &= mask - 1)
         {
             if (!locks.First(mask).Lock.TryEnter(mayWait ? Timeout.Infinite : PatienceMilliseconds))

@@ -1,24 +1,38 @@
-using Marekvs.Abstractions;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Storage.Engine.Resident;
 
 namespace Marekvs.Storage.Engine.Replication;
 
-/// <summary>Finds the few elements of a large collection that a peer's delete does not cover, before the key is locked for that delete.</summary>
-/// <param name="data">The data.</param>
-/// <param name="request">Pins the collection, so that elements changed from now on stay in memory.</param>
-/// <param name="delete">The vector of the delete.</param>
-internal sealed class DeleteScan(KeyspaceData data, ElementPageRequest request, VersionVector delete) : IDisposable
+/// <summary>Finds the elements of a large collection that may survive a peer's delete, before the key is locked for that
+/// delete: those that a scan finds, and all that are written from now on.</summary>
+internal sealed class DeleteScan : IDisposable
 {
-    private readonly long _records = request.Elements.Counts.Total;
-    private readonly long _cost = LargeKeyLimits.CostOf(request.Elements);
+    private readonly KeyspaceData _data;
+    private readonly ElementPageRequest _request;
+    private readonly VersionVector _delete;
+    private readonly KeyRange _ranges;
+    private readonly long _records;
 
-    public KeyEntry Entry => request.Entry;
+    /// <summary>The key is locked.</summary>
+    /// <param name="data">The data.</param>
+    /// <param name="reader">Reads the store.</param>
+    /// <param name="request">Pins the collection, so that elements changed from now on stay in memory.</param>
+    /// <param name="delete">The vector of the delete.</param>
+    public DeleteScan(KeyspaceData data, ColdReader reader, ElementPageRequest request, VersionVector delete)
+    {
+        (_data, _request, _delete, _ranges) = (data, request, delete, new KeyRange(data, reader));
+        (_records, IsResident) = (request.Elements.Counts.Total, !request.Elements.IsPaged);
+        Sweep = new KeySweep(data, reader, request.Entry, Filter);
+        request.Elements.Writing += NoteWrite;
+    }
 
-    public VersionVector Delete => delete;
+    public KeyEntry Entry => _request.Entry;
 
-    /// <summary>Whether the collection was in memory, so that there is nothing to read.</summary>
-    public bool IsResident { get; } = !request.Elements.IsPaged;
+    /// <summary>Removes the elements that the delete covers wholly.</summary>
+    public KeySweep Sweep { get; }
+
+    /// <summary>Whether the collection was not paged when the scan began.</summary>
+    public bool IsResident { get; }
 
     /// <summary>The <see cref="Causality.OverwriteRecord"/> of a blind write, if it has to reset more counters than fit in memory.</summary>
     public byte[]? Overwrite { get; init; }
@@ -28,77 +42,56 @@ internal sealed class DeleteScan(KeyspaceData data, ElementPageRequest request, 
 
     public bool IsRead { get; private set; }
 
-    public ResidentSurvivors InMemory { get; } = new(data, request);
+    /// <summary>The number of elements that do not survive.</summary>
+    public long Covered => CoversAll ? _records : Sweep.Changed;
 
-    /// <summary>Those in the store; null if they are too many to keep.</summary>
-    public StoredRange? Survivors { get; private set; }
+    /// <summary>Whether joining the delete would remove more elements one by one than fit in memory.</summary>
+    public bool NeedsSweep => Overwrite is not null || (Sweep.Survivors is null && Sweep.ChangedBytes > _data.Memory.WorkingBytes);
 
-    /// <summary>The number of the other stored elements.</summary>
-    public long Covered { get; private set; }
-
-    /// <summary>The memory that it takes to remove those one by one. Without <see cref="Survivors"/>, it is counted up to the working memory.</summary>
-    public long CoveredBytes { get; private set; }
-
-    public void Read(KeyRange ranges)
+    /// <summary>No shard lock is held.</summary>
+    public void Read()
     {
-        if (Overwrite is not null)
+        for (Shard shard = _data.ShardOf(Entry.Partition); !CoversAll && !Sweep.IsDone && !NeedsSweep; shard.Queue.GiveWay())
         {
-            IsRead = true;
-            return;
-        }
-
-        if (CoversAll)
-        {
-            (IsRead, Survivors, Covered, CoveredBytes) = (true, new StoredRange(request, [], to: null), _records, _cost);
-            return;
-        }
-
-        InMemory.Walk(ranges, delete);
-        if (IsResident)
-        {
-            (IsRead, Survivors) = (true, new StoredRange(request, [], to: null));
-            return;
-        }
-
-        List<StoredElement>? survivors = [];
-        long bytes = 0;
-        using IEnumerator<StoredElement> rows = ranges.WalkStored(request);
-        while ((survivors is not null || CoveredBytes <= Limits.WorkingBytes(data.Memory.BytesMax)) && rows.MoveNext())
-        {
-            long cost = rows.Current.Suffix.Length + rows.Current.State.Cost;
-            if (rows.Current.State.Cleared(delete).IsEmpty)
+            using PreloadedRange rows = Sweep.Preload();
+            lock (shard.Lock)
             {
-                Covered++;
-                CoveredBytes += LargeKeyLimits.RecordCost + cost;
-            }
-            else if (survivors is not null)
-            {
-                survivors.Add(rows.Current);
-                bytes += cost;
-                survivors = data.NeedsPaging(survivors.Count, bytes) ? null : survivors;
+                if (Entry.IsDropped || Entry.Elements != _request.Elements)
+                {
+                    break;
+                }
+
+                Sweep.Scan();
             }
         }
 
-        (IsRead, Survivors) = (true, survivors is null ? null : new StoredRange(request, survivors, to: null));
+        IsRead = true;
     }
 
-    /// <summary>Whether a delete may use the result in place of the store; the key is locked.</summary>
-    public bool AppliesTo(KeyEntry entry, VersionVector vector) =>
-        Survivors?.Contains(entry.Elements!, []) == true && IsResident != entry.Elements!.IsPaged &&
-        delete.Entries.All(covered => vector[covered.Key] >= covered.Value);
-
-    /// <summary>The current records of all elements that may survive, if it <see cref="AppliesTo"/> the delete.</summary>
-    /// <returns>Null if too many of them are in memory.</returns>
-    public IEnumerable<StoredElement>? FindCandidates()
+    /// <summary>The current records of all elements that may survive a delete; the key is locked.</summary>
+    /// <returns>Null if they are too many, or the scan is of no use for that delete.</returns>
+    public IEnumerable<StoredElement>? FindCandidates(VersionVector vector)
     {
-        Collection elements = request.Elements;
-        IEnumerable<StoredElement> stored = Survivors!.From([]);
-        return InMemory.Suffixes?
-            .Union(stored.Select(static row => row.Suffix), SuffixComparer.Instance)
-            .Select(suffix => new StoredElement(suffix, elements.Get(suffix)))
-            .Where(static record => !record.State.IsEmpty)
-            .Concat(stored.Where(row => !elements.Knows(row.Suffix)));
+        Collection elements = _request.Elements;
+        bool isValid = Overwrite is null && (CoversAll || Sweep.IsDone) && Entry.Elements == elements && IsResident != elements.IsPaged &&
+            (elements.Generation, elements.TrimVersion) == (_request.Generation, _request.TrimVersion) &&
+            _delete.Entries.All(covered => vector[covered.Key] >= covered.Value);
+        return (isValid ? Sweep.Survivors : null)?
+            .Where(found => !_ranges.IsOther(found.Key))
+            .Select(found => new StoredElement(found.Key, elements.Knows(found.Key) ? elements.Get(found.Key) : found.Value))
+            .Where(static record => !record.State.IsEmpty);
     }
 
-    public void Dispose() => InMemory.Dispose();
+    public void Dispose() => _request.Elements.Writing -= NoteWrite;
+
+    private RecordState? Filter(StoredElement record) =>
+        !_ranges.IsOther(record.Suffix) && record.State.Cleared(_delete).IsEmpty ? default(RecordState) : null;
+
+    private void NoteWrite(ReadOnlySpan<byte> suffix)
+    {
+        if (Sweep.Survivors is not null && !_data.Types.IsDerived(suffix[0]))
+        {
+            Sweep.AddSurvivor(suffix.ToArray(), default);
+        }
+    }
 }

@@ -12,8 +12,6 @@ internal sealed class DeleteSweep(
     KeyspaceData data, CausalContext context, ShardLocks locks, ColdReader reader, Tombstones tombstones, ChangeCommit commit,
     MemoryWaits waits, ApplyLock applyLock)
 {
-    private const int StepBytes = 64 * 1024;
-
     private readonly KeyRange _ranges = new(data, reader);
 
     /// <summary>Sweeps for the deletes that have just been scanned and need it. No lock shard is held.</summary>
@@ -24,7 +22,7 @@ internal sealed class DeleteSweep(
         foreach (DeleteScan scan in preload.NewScans)
         {
             // A holder of the apply lock cannot wait for a checkpoint.
-            if (!applyLock.IsHeld && NeedsSweep(scan))
+            if (!applyLock.IsHeld && scan.NeedsSweep)
             {
                 Sweep(scan);
                 hasSwept = true;
@@ -37,27 +35,16 @@ internal sealed class DeleteSweep(
         }
     }
 
-    private bool NeedsSweep(DeleteScan scan) => scan.Overwrite is not null ||
-        (Math.Max(scan.CoveredBytes, scan.InMemory.CoveredBytes) > data.Memory.WorkingBytes && LeavesMany(scan));
-
-    private bool LeavesMany(DeleteScan scan)
-    {
-        lock (data.ShardOf(scan.Entry.Partition).Lock)
-        {
-            return IsCurrent(scan.Entry) && (scan is not { Survivors: { } stored, InMemory.Suffixes: { } resident } ||
-                stored.From([]).Count(row => !resident.Contains(row.Suffix)) + resident.Count > data.ResidentElementsMax);
-        }
-    }
-
     private void Sweep(DeleteScan scan)
     {
         var joins = new RecordJoins(data, context, reader, tombstones, commit);
-        for (byte[]? from = []; from is not null;)
+        scan.Sweep.Rewind();
+        for (bool hasMore = true; hasMore;)
         {
             applyLock.TryEnterShared(mayWait: true);
             try
             {
-                from = Step(scan, from, joins);
+                hasMore = Step(scan, joins);
             }
             finally
             {
@@ -71,36 +58,26 @@ internal sealed class DeleteSweep(
         }
     }
 
-    /// <returns>Where the next step begins; null after the last.</returns>
-    private byte[]? Step(DeleteScan scan, byte[] from, RecordJoins joins)
+    /// <returns>Whether there is more to do.</returns>
+    private bool Step(DeleteScan scan, RecordJoins joins)
     {
         KeyEntry entry = scan.Entry;
-        using var rows = new PreloadedRange(data, reader, entry, from, StepBytes);
+        using PreloadedRange rows = scan.Sweep.Preload();
         using var section = new ApplySection(locks, applyLock);
         section.TryEnter(locks.Of(entry.Name), mayWait: true);
-        if (!IsCurrent(entry))
+        if (entry is not { IsDropped: false, Elements: not null } || data.Unswept.IsStale(entry))
         {
-            return null;
+            return false;
         }
 
         section.BeginScan();
-        List<StoredElement> records = _ranges.ReadToRemove(entry, from, _ranges.PreloadedEnd(entry, from), StepBytes, out byte[]? next);
-        ILookup<bool, StoredElement> isCovered = records.Where(record => !_ranges.IsOther(record.Suffix)).ToLookup(record => record.State.Cleared(scan.Delete).IsEmpty);
         try
         {
-            foreach ((byte[] suffix, RecordState state) in isCovered[true])
-            {
-                if (!entry.Elements!.Knows(suffix))
-                {
-                    entry.Elements.Load(suffix, state);
-                }
-
-                joins.Effects.SetElement(entry, suffix, default);
-            }
-
+            List<StoredElement> others = scan.Sweep.Remove(joins.Effects);
             if (scan.Overwrite is { } overwrite)
             {
-                new OverwriteJoins(data, context, reader, joins).ReplaceElements(entry, isCovered[false], new OverwriteRecord(overwrite));
+                others.RemoveAll(record => _ranges.IsOther(record.Suffix));
+                new OverwriteJoins(data, context, reader, joins).ReplaceElements(entry, others, new OverwriteRecord(overwrite));
             }
 
             commit.Conclude(joins.Effects, ChangeCause.Peer);
@@ -111,8 +88,6 @@ internal sealed class DeleteSweep(
         }
 
         waits.NoteJoined(data.ShardOf(entry.Partition));
-        return next;
+        return !scan.Sweep.IsDone;
     }
-
-    private bool IsCurrent(KeyEntry entry) => entry is { IsDropped: false, Elements: not null } && !data.Unswept.IsStale(entry);
 }

@@ -19,15 +19,11 @@ namespace Marekvs.Storage.Engine.Replication;
 internal sealed class FlushSweeper(
     KeyspaceData data, PendingClears clears, ColdReader reader, Tombstones tombstones, ChangeCommit changes)
 {
-    private const int BatchBytes = 32 * 1024;
-
-    private readonly KeyRange _ranges = new(data, reader);
     private readonly Pool<CallEffects> _effects = new(() => new CallEffects(data, tombstones));
 
     public void Sweep(KeyEntry entry)
     {
-        var sweep = new KeySweep(entry);
-        while (Step(sweep))
+        for (var progress = new Progress(); Step(entry, ref progress);)
         {
             Thread.Yield();
             data.ShardOf(entry.Partition).Queue.GiveWay();
@@ -51,13 +47,14 @@ internal sealed class FlushSweeper(
             var supplies = new CallSupplies();
             try
             {
-                var sweep = new KeySweep(reader.LoadUnswept(new ColdKey(data.HashOf(key.Name), partition, key.Name), supplies));
+                KeyEntry entry = reader.LoadUnswept(new ColdKey(data.HashOf(key.Name), partition, key.Name), supplies);
+                var progress = new Progress();
                 for (bool hasMore = true; hasMore;)
                 {
-                    hasMore = Step(sweep);
+                    hasMore = Step(entry, ref progress);
 
                     // In inline mode this may be the thread of a parked call, which still has its locks.
-                    yield return !data.Jobs.IsInline && IsFull(shard) && sweep.IsChanged ? JobStatus.Checkpoint : JobStatus.More;
+                    yield return !data.Jobs.IsInline && IsFull(shard) && progress.Sweep?.Changed > 0 ? JobStatus.Checkpoint : JobStatus.More;
                 }
             }
             finally
@@ -86,20 +83,12 @@ internal sealed class FlushSweeper(
         }
     }
 
-    private bool IsStale(KeyEntry entry)
-    {
-        lock (data.ShardOf(entry.Partition).Lock)
-        {
-            return data.Unswept.IsStale(entry);
-        }
-    }
-
     /// <summary>Handles one batch of a key.</summary>
     /// <returns>Whether there is more to do.</returns>
-    private bool Step(KeySweep sweep)
+    private bool Step(KeyEntry entry, ref Progress progress)
     {
-        KeyEntry entry = sweep.Entry;
-        using PreloadedRange rows = IsStale(entry) && !entry.IsDamaged ? new PreloadedRange(data, reader, entry, sweep.From ?? [], BatchBytes) : default;
+        progress = progress.Sweep is null ? Begin(entry) : progress;
+        using PreloadedRange rows = entry.IsDamaged ? default : progress.Sweep?.Preload() ?? default;
         lock (data.ShardOf(entry.Partition).Lock)
         {
             if (!data.Unswept.IsStale(entry))
@@ -107,34 +96,20 @@ internal sealed class FlushSweeper(
                 return false;
             }
 
-            if (sweep.Flush != data.Unswept.LatestFlush || (sweep.Survivors is not null && sweep.Version != entry.Version))
+            if (progress.Flush != data.Unswept.LatestFlush || (progress.Sweep!.Survivors is not null && progress.Version != entry.Version))
             {
-                sweep.Restart(data.Unswept.LatestFlush, clears.FlushedIn(entry.Partition, entry.Name));
+                progress = Begin(entry);
             }
 
+            KeySweep sweep = progress.Sweep!;
             CallEffects effects = _effects.Rent();
             Interlocked.Increment(ref entry.Pins);
             try
             {
-                if (entry.IsDamaged)
-                {
-                    effects.EmptyElements(entry);
-                }
-
-                List<StoredElement> batch = _ranges.Read(entry, sweep.From!, BatchBytes, out byte[]? next);
-                sweep.From = next;
-                if (sweep.Survivors is { } survivors)
-                {
-                    Collect(sweep, batch, survivors, effects);
-                }
-                else
-                {
-                    Filter(sweep, batch, effects);
-                }
-
-                entry.SweptFlush = sweep.From is null ? sweep.Flush : entry.SweptFlush;
+                Advance(entry, sweep, effects);
+                entry.SweptFlush = sweep.IsDone ? progress.Flush : entry.SweptFlush;
                 changes.Conclude(effects, ChangeCause.Sweep, mayEvict: false);
-                return sweep.From is not null;
+                return !sweep.IsDone;
             }
             finally
             {
@@ -146,79 +121,51 @@ internal sealed class FlushSweeper(
         }
     }
 
-    /// <summary>Usually little of a key survives. Then it is dropped in one step, whatever its size, and the survivors are put back.</summary>
-    private static void Collect(KeySweep sweep, List<StoredElement> batch, List<StoredElement> survivors, CallEffects effects)
+    /// <returns>No sweep if the key is not stale.</returns>
+    private Progress Begin(KeyEntry entry)
     {
-        foreach (StoredElement record in batch)
+        lock (data.ShardOf(entry.Partition).Lock)
         {
-            if ((sweep.Clear(record.State) ?? record.State) is { IsEmpty: false } left)
+            if (!data.Unswept.IsStale(entry))
             {
-                survivors.Add(record with { State = left });
-                sweep.SurvivingBytes += KeyRange.CostOf(survivors[^1]);
+                return default;
             }
-        }
 
-        if (sweep.From is not null && sweep.SurvivingBytes > BatchBytes)
-        {
-            (sweep.Survivors, sweep.From) = (null, []);
-        }
-        else if (sweep.From is null && sweep.IsChanged)
-        {
-            effects.Drop(sweep.Entry);
-            survivors.ForEach(record => effects.Set(sweep.Entry, record.Suffix, record.State));
+            VersionVector flushed = clears.FlushedIn(entry.Partition, entry.Name);
+            RecordState? filter(StoredElement record) =>
+                record.State.Cleared(flushed, withCounters: true) is var left && (left.IsEmpty || !RecordJoins.IsSame(left, record.State)) ? left : null;
+            return new Progress(new KeySweep(data, reader, entry, filter), data.Unswept.LatestFlush, entry.Version);
         }
     }
 
-    private void Filter(KeySweep sweep, List<StoredElement> batch, CallEffects effects)
+    private static void Advance(KeyEntry entry, KeySweep sweep, CallEffects effects)
     {
-        foreach ((byte[] suffix, RecordState state) in batch)
+        if (entry.IsDamaged)
         {
-            if (sweep.Clear(state) is not { } left)
-            {
-                continue;
-            }
+            effects.EmptyElements(entry);
+        }
 
-            if (!_ranges.IsOther(suffix) && !sweep.Entry.Elements!.Knows(suffix))
-            {
-                sweep.Entry.Elements.Load(suffix, state);
-            }
+        if (sweep.Survivors is null)
+        {
+            sweep.Remove(effects);
+            return;
+        }
 
-            effects.Set(sweep.Entry, suffix, left);
+        sweep.Scan();
+        if (sweep.Survivors is null)
+        {
+            sweep.Rewind();
+        }
+        else if (sweep is { IsDone: true, Changed: > 0 })
+        {
+            effects.Drop(entry);
+            foreach ((byte[] suffix, RecordState state) in sweep.Survivors)
+            {
+                effects.Set(entry, suffix, state);
+            }
         }
     }
 
-    /// <summary>The progress through one key.</summary>
-    private sealed class KeySweep(KeyEntry entry)
-    {
-        private VersionVector? _vector;
-
-        public KeyEntry Entry => entry;
-
-        public int Flush { get; private set; }
-
-        public long Version { get; private set; }
-
-        /// <summary>The next suffix; null at the end.</summary>
-        public byte[]? From { get; set; }
-
-        /// <summary>Null once they are too many to keep: records are then removed one by one.</summary>
-        public List<StoredElement>? Survivors { get; set; }
-
-        public long SurvivingBytes { get; set; }
-
-        /// <summary>Whether the vector has covered anything.</summary>
-        public bool IsChanged { get; private set; }
-
-        public void Restart(int flush, VersionVector vector) =>
-            (_vector, Flush, Version, From, Survivors, SurvivingBytes) = (vector, flush, entry.Version, [], [], 0);
-
-        /// <returns>The rest of a record, or null if the vector covers none of it.</returns>
-        public RecordState? Clear(in RecordState state)
-        {
-            RecordState left = state.Cleared(_vector!, withCounters: true);
-            bool isSame = !left.IsEmpty && RecordJoins.IsSame(left, state);
-            IsChanged |= !isSame;
-            return isSame ? null : left;
-        }
-    }
+    /// <summary>A sweep begins again after another flush, and its scan after any change of the key.</summary>
+    private readonly record struct Progress(KeySweep? Sweep, int Flush, long Version);
 }

@@ -33,17 +33,10 @@ internal sealed class KeyRange(KeyspaceData data, ColdReader reader)
     /// <summary>Where the preloaded rows from a suffix on end; null if there are none, or they are the last.</summary>
     public byte[]? PreloadedEnd(KeyEntry entry, byte[] from) => entry.Elements is { IsPaged: true } elements ? reader.Ranges.Find(elements, from)?.To : null;
 
-    /// <summary>Walks the elements in memory alone, including empty records.</summary>
-    public IEnumerator<StoredElement> WalkResident(Collection elements, byte[] from) => Walk(at => Resident(elements, at), from, to: null);
-
-    /// <summary>Reads elements from the store alone, which needs no lock.</summary>
-    public IEnumerator<StoredElement> WalkStored(ElementPageRequest request) =>
-        Walk(at => reader.ReadFrom(request.Entry, at), request.Bound, request.End);
-
-    /// <summary>The same, up to the request's number of bytes.</summary>
+    /// <summary>Reads elements from the store alone, up to the request's number of bytes. That needs no lock.</summary>
     public StoredRange ReadStored(ElementPageRequest request)
     {
-        using IEnumerator<StoredElement> rows = WalkStored(request);
+        using IEnumerator<StoredElement> rows = Walk(at => reader.ReadFrom(request.Entry, at), request.Bound, request.End);
         return new StoredRange(request, Take(rows, request.Bytes, request.End, out byte[]? next), next);
     }
 
@@ -68,8 +61,8 @@ internal sealed class KeyRange(KeyspaceData data, ColdReader reader)
         return [.. From(entry, from, to).TakeWhile(record => IsBefore(record.Suffix, to))];
     }
 
-    /// <summary>The elements of a collection, which must not change meanwhile. A given range stands in for the store.</summary>
-    public IEnumerable<StoredElement> ElementsOf(KeyEntry entry, StoredRange? rows = null) => ElementsIn(entry, entry.Elements!, [], to: null, rows);
+    /// <summary>The elements of a collection, which must not change meanwhile.</summary>
+    public IEnumerable<StoredElement> ElementsOf(KeyEntry entry) => ElementsIn(entry, entry.Elements!, [], to: null);
 
     private static List<StoredElement> Take(IEnumerator<StoredElement> records, long bytesMax, byte[]? to, out byte[]? next, int counterCost = 0)
     {
@@ -131,10 +124,10 @@ internal sealed class KeyRange(KeyspaceData data, ColdReader reader)
     }
 
     /// <summary>Memory and store are walked in step, so that neither is searched far for a record that counts.</summary>
-    private IEnumerable<StoredElement> ElementsIn(KeyEntry entry, Collection elements, byte[] from, byte[]? to, StoredRange? rows = null)
+    private IEnumerable<StoredElement> ElementsIn(KeyEntry entry, Collection elements, byte[] from, byte[]? to)
     {
         using IEnumerator<StoredElement> resident = Walk(at => Resident(elements, at), from, to);
-        using IEnumerator<StoredElement> stored = Walk(at => rows?.From(at) ?? Stored(entry, elements, at, to), from, to);
+        using IEnumerator<StoredElement> stored = Walk(at => Stored(entry, elements, at, to), from, to);
         (bool hasResident, bool hasStored) = (resident.MoveNext(), stored.MoveNext());
         while (hasResident || hasStored)
         {

@@ -165,7 +165,7 @@ internal sealed class Preload(KeyspaceData data, ColdReader reader)
 
         if ((overwrite is not null || NeedsScan(entry)) && !_deletes.ContainsKey(entry))
         {
-            _deletes.Add(entry, new DeleteScan(data, PinRange(entry, from: [], to: null, bytesMax: 0), delete) { Overwrite = overwrite, CoversAll = coversAll });
+            _deletes.Add(entry, new DeleteScan(data, reader, PinRange(entry, from: [], to: null, bytesMax: 0), delete) { Overwrite = overwrite, CoversAll = coversAll });
         }
     }
 
@@ -173,9 +173,8 @@ internal sealed class Preload(KeyspaceData data, ColdReader reader)
     public bool NeedsScan(KeyEntry entry) => entry.Elements is { DamagedBundle: null } elements &&
         (elements.IsPaged || elements.Tree.Count > data.ResidentElementsMax || LargeKeyLimits.CostOf(elements) > data.Memory.WorkingBytes);
 
-    /// <returns>The result of <see cref="NeedSurvivors"/>, if it still holds.</returns>
-    public DeleteScan? FindSurvivors(KeyEntry entry, VersionVector delete) =>
-        _deletes.TryGetValue(entry, out DeleteScan? scan) && scan.AppliesTo(entry, delete) ? scan : null;
+    /// <returns>The result of <see cref="NeedSurvivors"/>.</returns>
+    public DeleteScan? FindScan(KeyEntry entry) => _deletes.GetValueOrDefault(entry);
 
     /// <summary>Reads what is missing; no lock is held.</summary>
     /// <exception cref="Abstractions.Storage.StorageException">The store failed.</exception>
@@ -215,7 +214,7 @@ internal sealed class Preload(KeyspaceData data, ColdReader reader)
         NewScans = _deletes.Count == 0 ? Array.Empty<DeleteScan>() : [.. _deletes.Values.Where(static scan => !scan.IsRead)];
         foreach (DeleteScan scan in NewScans)
         {
-            scan.Read(_reads);
+            scan.Read();
         }
 
         Loads++;

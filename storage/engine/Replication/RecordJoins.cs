@@ -448,10 +448,10 @@ internal sealed class RecordJoins(
     private bool TryEmpty(KeyEntry entry, VersionVector clear, bool withCounters, long then)
     {
         List<StoredElement> spared = [];
-        DeleteScan? scan = Preload.FindSurvivors(entry, clear);
-        IEnumerable<StoredElement>? candidates = scan?.FindCandidates();
-        long covered = (scan?.Covered ?? 0) + (candidates is null ? 0 : scan!.InMemory.Covered);
-        foreach ((byte[] suffix, RecordState state) in candidates ?? _ranges.ElementsOf(entry, scan?.Survivors))
+        DeleteScan? scan = Preload.FindScan(entry);
+        IEnumerable<StoredElement>? candidates = scan?.FindCandidates(clear);
+        long covered = candidates is null ? 0 : scan!.Covered;
+        foreach ((byte[] suffix, RecordState state) in candidates ?? _ranges.ElementsOf(entry))
         {
             RecordState left = DueElements.Cleared(state, clear, withCounters, then);
             if (left.IsEmpty)

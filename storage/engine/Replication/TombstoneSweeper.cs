@@ -22,7 +22,7 @@ internal sealed class TombstoneSweeper(
     /// <summary>A round ends when so many records had to stay: the others will hardly do better.</summary>
     private const int KeptPerRoundMax = 2000;
 
-    private const int SweepStepsPerRound = 32;
+    private const int SweepStepsPerRound = 64;
 
     private readonly CallEffects _effects = new(data, tombstones);
     private readonly PassedDeadlines _deadlines = new(data, context, reader);

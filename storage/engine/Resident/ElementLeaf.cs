@@ -183,9 +183,9 @@ internal sealed class ElementLeaf : ElementNode
     }
 
     /// <summary>Replaces a block that is mostly empty.</summary>
-    public void Shrink()
+    private void Shrink()
     {
-        if (Count > 0 && !_row.DefersCompaction && Block.Length > Math.Max(ShrinkFrom, 4 * _used))
+        if (Count > 0 && Block.Length > Math.Max(ShrinkFrom, 4 * _used))
         {
             Renew(room: _used / 2);
         }

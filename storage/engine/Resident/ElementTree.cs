@@ -354,34 +354,10 @@ internal sealed partial class ElementTree
             _leaves = new LeafRow();
             _root = new ElementLeaf(_leaves, room: 0);
         }
-        else if (leaf.Count <= (_leaves.DefersCompaction ? 0 : JoinedAtMost))
+        else if (leaf.Count <= JoinedAtMost)
         {
             Tidy(leaf);
         }
-    }
-
-    /// <summary>While this is set, removals neither shrink nor join leaves, so they allocate nothing. <see cref="Compact"/> makes up for that.</summary>
-    public void DeferCompaction(bool defers) => _leaves?.DefersCompaction = defers;
-
-    /// <summary>Shrinks and joins some leaves.</summary>
-    /// <returns>The suffix from which to continue; null at the end.</returns>
-    public byte[]? Compact(ReadOnlySpan<byte> from, int steps)
-    {
-        ElementLeaf? leaf = Seek(from).Leaf;
-        for (; leaf is not null && steps > 0; steps--)
-        {
-            (ElementLeaf? next, int count) = (leaf.Next, leaf.Count);
-            Tidy(leaf);
-
-            // One that has absorbed the next may have room for another.
-            if (leaf.Count <= count)
-            {
-                leaf.Shrink();
-                leaf = next;
-            }
-        }
-
-        return leaf?.FirstSuffix.ToArray();
     }
 
     /// <summary>Counts the elements of each kind; all are visible, and a view is unchanged.</summary>

@@ -26,9 +26,6 @@ internal sealed class HeadMoves : ICallObstacle
     /// <summary>Peers must not read the journal before this position.</summary>
     public long FirstForPeers { get; private set; }
 
-    /// <summary>Whether changes are sent to Redis replicas.</summary>
-    public Func<bool> HasReplicas { get; set; } = static () => false;
-
     /// <summary>The partitions of the moves that the store lacks; stable during a checkpoint.</summary>
     public IReadOnlySet<ushort> Partitions => _partitions;
 

@@ -130,7 +130,12 @@ internal sealed class KeyspaceData
     public KeyReservations Reservations { get; } = new();
 
     /// <summary>Whether an archive or a Redis replica gets the journal's entries one by one.</summary>
-    public Func<bool> HasFollowers { get; set; } = static () => false;
+    public bool HasFollowers => IsArchived || HasReplicas;
+
+    public bool IsArchived { get; init; }
+
+    /// <summary>Whether Redis replicas are sent the changes. It is only switched on with all shards locked.</summary>
+    public bool HasReplicas { get; set; }
 
     public HeadMoves Moves { get; } = new();
 

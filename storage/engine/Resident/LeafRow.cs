@@ -17,9 +17,6 @@ internal sealed class LeafRow
     /// <summary>The memory of all leaves.</summary>
     public long Bytes { get; set; }
 
-    /// <summary>See <see cref="ElementTree.DeferCompaction"/>.</summary>
-    public bool DefersCompaction { get; set; }
-
     /// <inheritdoc cref="Collection.Restamp"/>
     public Restamp? Restamp { get; set; }
 

@@ -129,9 +129,6 @@ internal sealed class RangeSweep(ushort partition, byte[] name, RangeTombstone t
     /// <summary>Whether the surviving elements have proved too large to be put back into an emptied collection.</summary>
     public bool LeavesTooMuch { get; set; }
 
-    /// <summary>Its key, if it has left the leaves to be compacted at its end.</summary>
-    public KeyEntry? Uncompacted { get; set; }
-
     /// <summary>Keeps the key in memory.</summary>
     public CallSupplies Pins { get; } = new();
 
@@ -159,7 +156,6 @@ internal sealed class RangeSweep(ushort partition, byte[] name, RangeTombstone t
         Rest = Rest,
         Remaining = Remaining,
         NeedsCheckpoint = NeedsCheckpoint,
-        Uncompacted = Uncompacted is null ? null : key,
     };
 
     /// <summary>Continues with all elements in their own order, instead of the range of an index.</summary>

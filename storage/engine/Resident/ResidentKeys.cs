@@ -16,6 +16,7 @@ internal sealed class ResidentKeys(KeyspaceData data, HybridClock clock, Deadlin
     {
         Shard shard = data.ShardOf(partition);
         ulong hash = data.HashOf(partition, name);
+        shard.AssertLocked();
         KeyEntry? entry = shard.Find(hash, name);
         if (entry is null)
         {
@@ -30,6 +31,7 @@ internal sealed class ResidentKeys(KeyspaceData data, HybridClock clock, Deadlin
     /// <summary>Takes a key in that was read from the store.</summary>
     public void Admit(Shard shard, KeyEntry entry, bool mayEvict = true)
     {
+        shard.AssertLocked();
         entry.HasCountedDeadline = entry.IsCounted && entry.GivenDeadline != Cell.NoDeadline;
         MarkUsed(entry);
 
@@ -64,6 +66,7 @@ internal sealed class ResidentKeys(KeyspaceData data, HybridClock clock, Deadlin
     /// <summary>Accounts for elements of a key that were read from the store.</summary>
     public void AdmitElements(Shard shard, KeyEntry entry, bool mayEvict = true)
     {
+        shard.AssertLocked();
         if (!entry.IsDropped)
         {
             shard.Account(entry);
@@ -75,6 +78,7 @@ internal sealed class ResidentKeys(KeyspaceData data, HybridClock clock, Deadlin
     /// checkpoint writes.</summary>
     public void Settle(Shard shard, KeyEntry entry)
     {
+        shard.AssertLocked();
         PartitionTable partitions = data.Partitions;
         entry.IsTouched = false;
         entry.Version++;

@@ -111,6 +111,8 @@ internal sealed class Shard
     /// <summary>Whether there are keys without an entry.</summary>
     public bool HasKeysWithoutEntry => HasColdKeys || PackedKeys > 0;
 
+    public void AssertLocked() => Invariant.That(Lock.IsHeldByCurrentThread, "the shard is locked by this thread");
+
     /// <summary>The entry of a resident key, which is unpacked if necessary.</summary>
     public KeyEntry? Find(ulong hash, ReadOnlySpan<byte> name) =>
         Table.Locate(hash, name) is var slot && slot.Block != 0 ? Unpack(hash, slot) : Table.EntryAt(slot);

@@ -56,7 +56,7 @@ internal sealed class StoredDoubts(KeyspaceData data)
         bool keepsItsForm = entry.Elements is not { } elements ||
             !(elements.IsPaged || data.PagesEagerly || data.NeedsPaging(elements.Tree.Count, elements.Tree.Bytes));
         bool takesRoom = AreTooMany || (entry.Cost > ListedBytesMax && (keepsItsForm || data.Memory.IsNearlyFull(data.ShardOf(entry.Partition))));
-        if (!takesRoom || (!keepsItsForm && data.Moves.HasReplicas()))
+        if (!takesRoom || (!keepsItsForm && data.HasReplicas))
         {
             return false;
         }

@@ -1,23 +1,22 @@
-using Marekvs.Abstractions;
 using Marekvs.Abstractions.Storage;
+using Marekvs.Storage.Engine.Jobs;
 using Microsoft.Extensions.Logging;
 
 namespace Marekvs.Storage.Engine.Resident;
 
 /// <summary>Tells every shard, in the background, which keys the store has, so that it can tell which it has not: at the start,
 /// and again when most of those that it knows are gone.</summary>
-/// <param name="data">The shards.</param>
-/// <param name="store">The store.</param>
-/// <param name="isInline">Whether it reads on the thread that asks for it, as in simulations.</param>
-/// <param name="logger">Told of a failure.</param>
-internal sealed class StoredKeyLearner(KeyspaceData data, IStore store, bool isInline, ILogger logger) : IDisposable
+internal sealed class StoredKeyLearner
 {
     /// <summary>The filters take at most one in this many bytes of the memory limit.</summary>
     private const int MemoryShare = 8;
 
-    private Thread? _learner;
+    private readonly KeyspaceData _data;
+    private readonly JobWorker _worker;
     private volatile bool _hasFailed;
-    private volatile bool _closing;
+
+    public StoredKeyLearner(KeyspaceData data, IStore store, ILogger logger) =>
+        (_data, _worker) = (data, data.Jobs.AddWorker(isPeriodic: false).Add(() => Learn(store, logger)));
 
     /// <summary>Whether the store could not be listed; that is not tried again.</summary>
     public bool HasFailed => _hasFailed;
@@ -25,12 +24,12 @@ internal sealed class StoredKeyLearner(KeyspaceData data, IStore store, bool isI
     /// <summary>Begins, if a shard needs it.</summary>
     public void LearnIfDue()
     {
-        if (_learner is { IsAlive: true } || _hasFailed || Array.FindAll(data.Shards, NeedsLearning) is [])
+        if (_worker.IsRunning || _hasFailed || Array.FindAll(_data.Shards, NeedsLearning) is [])
         {
             return;
         }
 
-        foreach (Shard shard in data.Shards)
+        foreach (Shard shard in _data.Shards)
         {
             lock (shard.Lock)
             {
@@ -38,27 +37,14 @@ internal sealed class StoredKeyLearner(KeyspaceData data, IStore store, bool isI
             }
         }
 
-        if (isInline)
-        {
-            Learn();
-            return;
-        }
-
-        _learner = new Thread(() => OutOfMemoryGuard.Run(Learn)) { IsBackground = true, Name = "stored-keys" };
-        _learner.Start();
-    }
-
-    public void Dispose()
-    {
-        _closing = true;
-        _learner?.Join();
+        _ = _worker.RunAsync();
     }
 
     private bool NeedsLearning(Shard shard)
     {
         lock (shard.Lock)
         {
-            shard.StoredFilter.BytesMax = data.Memory.BytesMax / MemoryShare / data.Shards.Length;
+            shard.StoredFilter.BytesMax = _data.Memory.BytesMax / MemoryShare / _data.Shards.Length;
             if (!shard.HasColdKeys && !shard.StoredFilter.IsComplete)
             {
                 shard.BeginLearning();
@@ -69,10 +55,10 @@ internal sealed class StoredKeyLearner(KeyspaceData data, IStore store, bool isI
         }
     }
 
-    private void Learn()
+    private void Learn(IStore store, ILogger logger)
     {
         const int AtOnce = 4096;
-        var learnt = new List<ulong>[data.Shards.Length];
+        var learnt = new List<ulong>[_data.Shards.Length];
         for (int i = 0; i < learnt.Length; i++)
         {
             learnt[i] = new List<ulong>(AtOnce);
@@ -81,10 +67,10 @@ internal sealed class StoredKeyLearner(KeyspaceData data, IStore store, bool isI
         try
         {
             using IStoreScan scan = store.ScanOnce([StorageKeys.Heads], [StorageKeys.Heads + 1]);
-            while (!_closing && scan.MoveNext())
+            while (!_worker.IsStopped && scan.MoveNext())
             {
                 ulong hash = StorageKeys.HashIn(scan.Key);
-                Shard shard = data.ShardOf(KeyHash.PartitionOf(hash));
+                Shard shard = _data.ShardOf(KeyHash.PartitionOf(hash));
                 List<ulong> hashes = learnt[shard.Index];
                 hashes.Add(hash);
                 if (hashes.Count == AtOnce)
@@ -101,9 +87,9 @@ internal sealed class StoredKeyLearner(KeyspaceData data, IStore store, bool isI
             return;
         }
 
-        for (int i = 0; !_closing && i < learnt.Length; i++)
+        for (int i = 0; !_worker.IsStopped && i < learnt.Length; i++)
         {
-            Teach(data.Shards[i], learnt[i], isLast: true);
+            Teach(_data.Shards[i], learnt[i], isLast: true);
         }
     }
 

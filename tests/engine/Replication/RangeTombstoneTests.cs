@@ -121,7 +121,6 @@ public sealed class RangeTombstoneTests
         Assert.IsTrue(SweepsOf(sites.A).IsEmpty);
     }
 
-    /// <summary>Such a sweep leaves the leaves as they are, and compacts them at its end.</summary>
     [TestMethod]
     public async Task Sweep_OfMostOfASortedSet_GivesItsMemoryBack()
     {
