@@ -18,7 +18,8 @@ internal sealed class EvictionControl : IDisposable
     private readonly CancellationTokenSource _ending = new();
 
     public EvictionControl(
-        KeyspaceData data, CausalContext context, CallRunner runner, SlicedCommands sliced, ColdReader reader, Random random)
+        KeyspaceData data, CausalContext context, CallRunner runner, SlicedCommands sliced, ColdReader reader,
+        Random random)
     {
         (_data, _context) = (data, context);
         var sampler = new KeySampler(data, reader, random);
@@ -29,7 +30,7 @@ internal sealed class EvictionControl : IDisposable
             data, context, runner, new VictimChoice(sampler, stored, random), Usage, new LedgerTrimmer(data, sampler, stored, random),
             (database, name) => SlicedEviction.RunAsync(sliced, database, name, ending));
         var census = new KeyCensus(data, reader, context.Times);
-        JobWorker counting = data.Jobs.AddWorker(isPeriodic: false).Add(() => TakeCensus(census));
+        JobWorker counting = data.Jobs.AddWorker(JobOptions.LongRunning).Add(() => TakeCensus(census));
         data.Jobs.Eviction.Add(() => StartCensus(counting)).Add(_evictor.StepAsync);
     }
 

@@ -160,7 +160,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         _eviction = new EvictionControl(_data, _context, _runner, _sliced, _reader, new Random((int)hashSeed));
         _reaper = new Reaper(_data, _context, _reader, expiry, calls, commit);
         var sweeping = new EngineCall(_data, _context, _reader, _tombstones, _notifications, _refusals, locks, random);
-        _trims = new RangeSweeper(_data, new SweepSlices(_data, _reader, _changes, sweeping));
+        _trims = new RangeSweeper(_data, new RangeSweepBatches(_data, _reader, _changes, sweeping));
 
         // Peers.
         ApplyLock applyLock = ApplyLock = new ApplyLock(_data);
@@ -185,7 +185,8 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         });
         var chunks = new ChunkReader(_data, _reader);
         _exchange = new PartitionExchange(
-            _data, _context, locks, journal, _reader, chunks, _tombstones, _changes, watches, overtaken, _waits.Memory, applyLock, deletes);
+            _data, _context, locks, journal, _reader, chunks, _tombstones, _changes, watches, overtaken,
+            _waits.Memory, applyLock, deletes);
         _copies = new KeyCopies(
             _data, _context, journal, _reader, chunks, _tombstones, _changes, _copyStamps, _notifications.Peers, overtaken, applyLock);
         var partitions = new PartitionSweeper(_data, _context, _remembered.Held, _reader, _tombstones, _changes, new SweepPace(_data, journal));
@@ -203,7 +204,8 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         // The store.
         _state = new NodeState(_data, _context, journal, _remembered, hashSeed, applyLock);
         var pace = new CheckpointPace(
-            options.CheckpointInterval, options.CheckpointIntervalUnderLoad, options.CheckpointBytes, options.SegmentBytes);
+            options.CheckpointInterval, options.CheckpointIntervalUnderLoad, options.CheckpointBytes,
+            options.SegmentBytes);
         _rounds = new CheckpointRounds(_data, store, journal, pace, time, _state, _tombstones, _waits.Memory, () => RetainedFrom);
         Backup = new KeyspaceBackup(store, journal, _rounds, locks, _sliced.Commits);
         Snapshots = new PartitionSnapshots(_context, store, journal, _rounds, _sliced.Commits, _exchange);
@@ -217,7 +219,8 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         var flushes = new FlushSweeper(_data, _context.Clears, _reader, _tombstones, _changes);
         _data.Unswept.SweepKey = flushes.Sweep;
         _modules = new ModuleRuntime(
-            options.Modules?.Extensions ?? [], _data, _context, _remembered.Held.All, store, _reader.Keys, _runner, _rounds, options.RunsInline, logger);
+            options.Modules?.Extensions ?? [], _data, _context, _remembered.Held.All, store, _reader.Keys, _runner,
+            _rounds, logger);
         options.Modules?.Attach(_modules);
 
         // Background work.
@@ -244,7 +247,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         if (options.BackgroundWork)
         {
             var growth = new GrowthCollection();
-            jobs.AddWorker()
+            jobs.AddWorker(JobOptions.Periodic)
                 .Add(() => growth.Look(_data.EntryBytes))
                 .Add(() => _collection.Look(isBusy: _reaper.IsBehind))
                 .Add(() => upkeep.AdjustTicks(hasWork: _collection.IsDue || partitions.IsBusy));

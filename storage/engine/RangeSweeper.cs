@@ -6,7 +6,7 @@ using Marekvs.Storage.Engine.Resident;
 namespace Marekvs.Storage.Engine;
 
 /// <summary>The job that carries out the <see cref="RangeSweeps"/>, a batch of each in turn.</summary>
-internal sealed class RangeSweeper(KeyspaceData data, SweepSlices slices)
+internal sealed class RangeSweeper(KeyspaceData data, RangeSweepBatches batches)
 {
     /// <summary>Less is not worth a checkpoint when the last sweep ends.</summary>
     private const int EmptiedBytesMin = 1024 * 1024;
@@ -50,12 +50,11 @@ internal sealed class RangeSweeper(KeyspaceData data, SweepSlices slices)
             }
         }
 
-        if (slices.EmptiedBytes >= EmptiedBytesMin)
+        (long emptied, batches.EmptiedBytes) = (batches.EmptiedBytes, 0);
+        if (emptied >= EmptiedBytesMin)
         {
             yield return JobStatus.Checkpoint;
         }
-
-        slices.EmptiedBytes = 0;
     }
 
     private IEnumerable<JobStatus> Advance(RangeSweep sweep)
@@ -68,15 +67,15 @@ internal sealed class RangeSweeper(KeyspaceData data, SweepSlices slices)
         _current = sweep;
         Shard shard = data.ShardOf(sweep.Partition);
         if (sweep.NeedsCheckpoint || data.Memory.FillsBatch(shard, sweep.Partition) ||
-            slices.EmptiedBytes >= Math.Min(EmptiedBytesMax, data.Memory.WorkingBytes / 2))
+            batches.EmptiedBytes >= Math.Min(EmptiedBytesMax, data.Memory.WorkingBytes / 2))
         {
             // That unloads the records that stand for the removals so far.
             yield return JobStatus.Checkpoint;
-            (slices.EmptiedBytes, sweep.NeedsCheckpoint) = (0, false);
+            (batches.EmptiedBytes, sweep.NeedsCheckpoint) = (0, false);
         }
 
         // A sweep on disk spends most of its time outside the lock, so it only lets waiting calls go first.
-        bool hasRead = slices.Run(sweep);
+        bool hasRead = batches.Run(sweep);
         _current = null;
         if (hasRead && data.Jobs.IsPaced)
         {

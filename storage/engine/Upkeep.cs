@@ -33,7 +33,7 @@ internal sealed class Upkeep(KeyspaceData data, CausalContext context, JournalLo
         _journalEnd = end;
     }
 
-    /// <summary>Forgets what all nodes have applied. If too much is left, replication pauses for a checkpoint.</summary>
+    /// <summary>Forgets what all nodes have applied. If much is left, replication pauses for a checkpoint.</summary>
     public void Forget(MemoryWaits waits)
     {
         if (context.Forget())

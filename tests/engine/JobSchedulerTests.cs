@@ -56,7 +56,7 @@ public sealed class JobSchedulerTests
     [TestMethod]
     public async Task IncrementalWorker_TakesOneStepPerTick_UnlessItIsAwaited()
     {
-        JobWorker worker = _jobs.AddWorker(isIncremental: true)
+        JobWorker worker = _jobs.AddWorker(JobOptions.Periodic | JobOptions.Incremental)
             .Add(() => Pass("a", JobStatus.More, JobStatus.More, JobStatus.More));
         _jobs.Begin(time: null);
 

@@ -10,7 +10,8 @@ namespace Marekvs.Storage.Engine.Execution;
 
 /// <summary>Deletes keys while the data is beyond its bound, and tells the writes that wait whether there is room. It
 /// deletes as DEL does, so journal, peers, watches and tracking need know nothing of eviction.</summary>
-/// <remarks><c>evictInSlices</c> takes the database and name of a key that is too costly to delete in one call.</remarks>
+/// <remarks><c>evictInSlices</c> takes the database and name of a key that is too costly to delete in one call.
+/// </remarks>
 internal sealed class Evictor(
     KeyspaceData data, CausalContext context, CallRunner runner, VictimChoice choice, SharedUsage usage, LedgerTrimmer trimmer,
     Func<int, byte[], Task<bool>> evictInSlices)
@@ -44,7 +45,8 @@ internal sealed class Evictor(
                 _waiting.Add(write);
             }
 
-            hasMore = data.Ledger is { } ledger && context.Cluster.IsServing() && await EvictAsync(ledger).ConfigureAwait(false);
+            hasMore = data.Ledger is { } ledger && context.Cluster.IsServing() &&
+                await EvictAsync(ledger).ConfigureAwait(false);
             return hasMore ? JobStatus.More : JobStatus.Idle;
         }
         finally

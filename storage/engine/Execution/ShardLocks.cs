@@ -175,7 +175,8 @@ internal sealed class ShardLocks(Shard[] shards)
         for (; mask != 0; mask &= mask - 1)
         {
             Shard shard = First(mask);
-            Invariant.That(shard.Lock.IsHeldByCurrentThread || shard.Index >= highest, "shards are locked in ascending order");
+            Invariant.That(
+                shard.Lock.IsHeldByCurrentThread || shard.Index >= highest, "shards are locked in ascending order");
             shard.Lock.Enter();
         }
     }

@@ -2,6 +2,7 @@ using Marekvs.Abstractions;
 using Marekvs.Abstractions.Hosting;
 using Marekvs.Abstractions.Records;
 using Marekvs.Storage.Engine.Checkpoints;
+using Marekvs.Storage.Engine.Jobs;
 using Marekvs.Storage.Engine.Subscribers;
 using Microsoft.Extensions.Logging;
 
@@ -10,27 +11,18 @@ namespace Marekvs.Storage.Engine.Extensions;
 /// <summary>Delivers the pending changes to one subscriber, slice by slice, outside all locks.</summary>
 internal sealed class ChangePump(
     ChangeSubscriptions subscriptions, ChangeSubscription subscription, ModuleReads reads, CheckpointRounds checkpoints,
-    bool runsInline, ILogger logger, CancellationToken stopping)
+    JobWorker worker, ILogger logger, CancellationToken stopping)
 {
     private readonly Lock _lock = new();
-    private TaskCompletionSource? _running;
+    private readonly List<TaskCompletionSource> _waiting = [];
 
     /// <summary>Completes with the next round, which has all slices that are queued by then.</summary>
     private TaskCompletionSource? _nextRound;
-    private bool _isWoken;
+    private bool _isDelivering;
     private string? _lastFailure;
 
-    /// <summary>Completes when no delivery is under way. None begins after the stop.</summary>
-    public Task WhenIdle
-    {
-        get
-        {
-            lock (_lock)
-            {
-                return _running?.Task ?? Task.CompletedTask;
-            }
-        }
-    }
+    /// <summary>Runs <see cref="DeliverRoundAsync"/>.</summary>
+    public JobWorker Worker => worker;
 
     /// <summary>The error of the last round, if the subscriber has failed in it.</summary>
     public QueryException? RoundFailure { get; private set; }
@@ -38,18 +30,10 @@ internal sealed class ChangePump(
     public void Wake()
     {
         subscriptions.CheckVersion(subscription);
-        lock (_lock)
+        if (!subscription.Backlog.Ready.IsEmpty || worker.IsRunning || Volatile.Read(ref _nextRound) is not null)
         {
-            _isWoken = true;
-            if (_running is not null || (subscription.Backlog.Ready.IsEmpty && _nextRound is null) || stopping.IsCancellationRequested)
-            {
-                return;
-            }
-
-            _running = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            _ = worker.RunAsync();
         }
-
-        _ = runsInline ? RunAsync() : Task.Run(RunAsync, CancellationToken.None);
     }
 
     /// <inheritdoc cref="IDerivedStorage.OpenAsync"/>
@@ -81,7 +65,7 @@ internal sealed class ChangePump(
         Task round;
         lock (_lock)
         {
-            if (_running is null && subscription.Backlog.Ready.IsEmpty)
+            if (!_isDelivering && subscription.Backlog.Ready.IsEmpty)
             {
                 return;
             }
@@ -98,61 +82,47 @@ internal sealed class ChangePump(
     public ValueTask WaitForRoomAsync(CancellationToken cancellation) =>
         subscription.Backlog.RowBytes > subscription.Backlog.BytesMax ? new ValueTask(checkpoints.RunAsync(flush: false, cancellation)) : default;
 
-    /// <summary>Goes through the queue until a round delivers nothing, so that a failing slice waits for the next wake-up.</summary>
-    private async Task RunAsync()
+    /// <summary>Goes through the queue once. It is idle after a round that delivers nothing, so that a failing slice
+    /// waits for the next wake-up.</summary>
+    public async ValueTask<JobStatus> DeliverRoundAsync()
     {
-        List<TaskCompletionSource> waiting = [];
-        for (bool hasDelivered = true; Continues(hasDelivered);)
-        {
-            (hasDelivered, bool hasFailed, bool wasInterrupted) = (false, false, false);
-            lock (_lock)
-            {
-                waiting.AddRange(_nextRound is null ? [] : [_nextRound]);
-                _nextRound = null;
-            }
-
-            for (int left = subscription.Backlog.Ready.Count; left > 0 && !stopping.IsCancellationRequested; left--)
-            {
-                subscription.Backlog.Ready.TryDequeue(out SliceFeed? slice);
-                if (reads.DatabaseOf(slice!.Space) < 0)
-                {
-                    subscription.Backlog.Ready.Enqueue(slice);
-                    continue;
-                }
-
-                Delivery delivery = slice.BeginDelivery();
-                bool isDelivered = await TryDeliverAsync(slice, delivery).ConfigureAwait(false);
-                bool wasReset = slice.RowsOf(delivery.Generation) is null;
-                hasDelivered |= isDelivered || wasReset;
-                hasFailed |= !isDelivered && !wasReset;
-                wasInterrupted |= wasReset;
-            }
-
-            RoundFailure = hasFailed ? Failure() : null;
-
-            // A slice that was reset during its delivery comes again in the next round. The stop cancels the waits.
-            if ((hasFailed || !wasInterrupted) && !stopping.IsCancellationRequested)
-            {
-                waiting.ForEach(round => _ = hasFailed ? round.TrySetException(Failure()) : round.TrySetResult());
-                waiting.Clear();
-            }
-        }
-    }
-
-    private bool Continues(bool hasDelivered)
-    {
+        (bool hasDelivered, bool hasFailed, bool wasInterrupted) = (false, false, false);
         lock (_lock)
         {
-            bool continues = (hasDelivered || _isWoken) && !stopping.IsCancellationRequested;
-            _isWoken = false;
-            if (!continues)
+            _waiting.AddRange(_nextRound is null ? [] : [_nextRound]);
+            (_nextRound, _isDelivering) = (null, true);
+        }
+
+        for (int left = subscription.Backlog.Ready.Count; left > 0 && !stopping.IsCancellationRequested; left--)
+        {
+            subscription.Backlog.Ready.TryDequeue(out SliceFeed? slice);
+            if (reads.DatabaseOf(slice!.Space) < 0)
             {
-                _running!.SetResult();
-                _running = null;
+                subscription.Backlog.Ready.Enqueue(slice);
+                continue;
             }
 
-            return continues;
+            Delivery delivery = slice.BeginDelivery();
+            bool isDelivered = await TryDeliverAsync(slice, delivery).ConfigureAwait(false);
+            bool wasReset = slice.RowsOf(delivery.Generation) is null;
+            hasDelivered |= isDelivered || wasReset;
+            hasFailed |= !isDelivered && !wasReset;
+            wasInterrupted |= wasReset;
         }
+
+        lock (_lock)
+        {
+            (RoundFailure, _isDelivering) = (hasFailed ? Failure() : null, false);
+        }
+
+        // A slice that was reset during its delivery comes again in the next round. The stop cancels the waits.
+        if ((hasFailed || !wasInterrupted) && !stopping.IsCancellationRequested)
+        {
+            _waiting.ForEach(round => _ = hasFailed ? round.TrySetException(Failure()) : round.TrySetResult());
+            _waiting.Clear();
+        }
+
+        return hasDelivered ? JobStatus.More : JobStatus.Idle;
     }
 
     private async ValueTask<bool> TryDeliverAsync(SliceFeed slice, Delivery delivery)

@@ -5,6 +5,7 @@ using Marekvs.Abstractions.Storage;
 using Marekvs.Storage.Engine.Causality;
 using Marekvs.Storage.Engine.Checkpoints;
 using Marekvs.Storage.Engine.Execution;
+using Marekvs.Storage.Engine.Jobs;
 using Marekvs.Storage.Engine.Resident;
 using Marekvs.Storage.Engine.Subscribers;
 using Microsoft.Extensions.Logging;
@@ -24,14 +25,20 @@ internal sealed class ModuleRuntime : IAsyncDisposable
 
     public ModuleRuntime(
         IReadOnlyList<object> extensions, KeyspaceData data, CausalContext context, PartitionSet held, IStore store, KeyReader keys, CallRunner runner,
-        CheckpointRounds checkpoints, bool runsInline, ILogger logger)
+        CheckpointRounds checkpoints, ILogger logger)
     {
         _data = data;
+        bool runsInline = data.Jobs.IsInline;
         _subscriptions = new ChangeSubscriptions(
             [.. extensions.OfType<IChangeSubscriber>().Select(subscriber => new ChangeSubscription(subscriber, new FeedBacklog(runsInline)))], data.Partitions, held);
         _reads = new ModuleReads(data, store, keys, runner, runsInline);
-        _pumps = _subscriptions.All.ToDictionary(
-            one => one.Name, one => new ChangePump(_subscriptions, one, _reads, checkpoints, runsInline, logger, _stop.Token));
+        _pumps = _subscriptions.All.ToDictionary(one => one.Name, one =>
+        {
+            JobWorker worker = data.Jobs.AddWorker(JobOptions.None);
+            var pump = new ChangePump(_subscriptions, one, _reads, checkpoints, worker, logger, _stop.Token);
+            worker.Add(pump.DeliverRoundAsync);
+            return pump;
+        });
         _indexes = _subscriptions.All.ToDictionary(one => one.Name, one => new NodeIndex(_subscriptions, one, _pumps[one.Name], _reads));
         Memory = new ModuleMemory(data.Memory, [.. extensions.OfType<IMemoryConsumer>()], logger);
         Queries = new ModuleQueries(data, context, [.. extensions.OfType<IQueryHandler>()], runsInline, logger, _stop.Token);
@@ -71,7 +78,7 @@ internal sealed class ModuleRuntime : IAsyncDisposable
     {
         _isRunning = false;
         await _stop.CancelAsync().ConfigureAwait(false);
-        await Task.WhenAll(_pumps.Values.Select(static pump => pump.WhenIdle)).ConfigureAwait(false);
+        await Task.WhenAll(_pumps.Values.Select(static pump => pump.Worker.StopAsync())).ConfigureAwait(false);
     }
 
     public async ValueTask DisposeAsync()

@@ -8,7 +8,7 @@ namespace Marekvs.Storage.Engine.Jobs;
 /// <param name="reset">Discards what the job keeps between steps, after a failure and at shutdown.</param>
 internal sealed class Job(Func<ValueTask<JobStatus>> step, Action? reset = null)
 {
-    /// <summary>A step that has nothing to do succeeds, so a failure is over only after many steps without one.</summary>
+    /// <summary>An idle step succeeds, so a failure is over only after many steps without one.</summary>
     private const int StepsToRecover = 100;
 
     private string? _failure;

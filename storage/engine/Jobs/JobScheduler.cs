@@ -9,6 +9,8 @@ namespace Marekvs.Storage.Engine.Jobs;
 /// </summary>
 internal sealed class JobScheduler
 {
+    private const int TicksPerRetry = 10;
+
     private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(100);
 
     /// <summary>Waking up is most of what an idle node does.</summary>
@@ -18,18 +20,19 @@ internal sealed class JobScheduler
     private volatile bool _isStarted;
     private volatile bool _isQuiet;
     private ITimer? _timer;
+    private uint _ticks;
 
     public JobScheduler(bool isInline, ILogger logger)
     {
         (IsInline, Logger) = (isInline, logger);
         _workers =
         [
-            Trims = new JobWorker(this) { IsLongRunning = true, IsIncremental = true },
-            Flushes = new JobWorker(this) { IsLongRunning = true },
-            Eviction = new JobWorker(this) { IsPeriodic = false },
-            Maintenance = new JobWorker(this),
-            Checkpoints = new JobWorker(this),
-            ForcedCheckpoints = new JobWorker(this) { IsPeriodic = false },
+            Trims = new JobWorker(this, JobOptions.Periodic | JobOptions.LongRunning | JobOptions.Incremental),
+            Flushes = new JobWorker(this, JobOptions.Periodic | JobOptions.LongRunning),
+            Eviction = new JobWorker(this, JobOptions.None),
+            Maintenance = new JobWorker(this, JobOptions.Periodic),
+            Checkpoints = new JobWorker(this, JobOptions.Periodic),
+            ForcedCheckpoints = new JobWorker(this, JobOptions.None),
         ];
     }
 
@@ -77,11 +80,9 @@ internal sealed class JobScheduler
 
     /// <summary>Adds a worker for jobs that must not wait for others. It ticks and stops before the earlier ones.
     /// </summary>
-    /// <param name="isPeriodic">See <see cref="JobWorker.IsPeriodic"/>.</param>
-    /// <param name="isIncremental">See <see cref="JobWorker.IsIncremental"/>.</param>
-    public JobWorker AddWorker(bool isPeriodic = true, bool isIncremental = false)
+    public JobWorker AddWorker(JobOptions options)
     {
-        var worker = new JobWorker(this) { IsPeriodic = isPeriodic, IsIncremental = isIncremental, IsLongRunning = true };
+        var worker = new JobWorker(this, options);
         _workers.Insert(0, worker);
         return worker;
     }
@@ -103,7 +104,8 @@ internal sealed class JobScheduler
         foreach (JobWorker worker in _workers)
         {
             if (worker.IsPeriodic && !(worker == Checkpoints && worker.IsRunning) &&
-                await Tick(worker).ConfigureAwait(false) is { } failure && !JobWorker.IsExpected(failure))
+                await worker.RunAsync(isOneRound: worker.IsStepped).ConfigureAwait(false) is { } failure &&
+                !JobWorker.IsExpected(failure))
             {
                 ExceptionDispatchInfo.Throw(failure);
             }
@@ -123,14 +125,13 @@ internal sealed class JobScheduler
 
     private void OnTick()
     {
+        bool retries = ++_ticks % TicksPerRetry == 0 || IsQuiet;
         foreach (JobWorker worker in _workers)
         {
-            if (worker.IsPeriodic && !worker.IsRunning)
+            if (worker.IsPeriodic && !worker.IsRunning && (retries || !worker.BacksOff))
             {
-                _ = Tick(worker);
+                _ = worker.RunAsync(isOneRound: worker.IsStepped);
             }
         }
     }
-
-    private Task<Exception?> Tick(JobWorker worker) => worker.RunAsync(isOneRound: worker.IsIncremental && !IsPaced);
 }

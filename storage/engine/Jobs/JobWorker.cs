@@ -7,7 +7,7 @@ namespace Marekvs.Storage.Engine.Jobs;
 
 /// <summary>Runs some jobs one at a time. A <em>round</em> gives each of them a step, and a <em>run</em> repeats rounds
 /// until all are idle. A job that fails does not hold up the others, and is retried in the next round.</summary>
-internal sealed class JobWorker(JobScheduler scheduler)
+internal sealed class JobWorker(JobScheduler scheduler, JobOptions options)
 {
     private const int PauseMilliseconds = 1;
 
@@ -19,15 +19,10 @@ internal sealed class JobWorker(JobScheduler scheduler)
     private volatile Exception? _failure;
     private int _isWoken;
 
-    /// <summary>Whether the scheduler's ticks start runs. Otherwise only requests do.</summary>
-    public bool IsPeriodic { get; init; } = true;
+    public bool IsPeriodic => options.HasFlag(JobOptions.Periodic);
 
-    /// <summary>Whether a run gets its own thread, because it would block the pool for long.</summary>
-    public bool IsLongRunning { get; init; }
-
-    /// <summary>Whether, in a scheduler that is not paced, a tick runs only one round and <see cref="Wake"/> does
-    /// nothing. Tests and simulations then meet the work half done.</summary>
-    public bool IsIncremental { get; init; }
+    /// <summary>Whether it advances by one round per tick; see <see cref="JobOptions.Incremental"/>.</summary>
+    public bool IsStepped => options.HasFlag(JobOptions.Incremental) && !scheduler.IsPaced;
 
     public bool IsRunning => _current is not null;
 
@@ -35,6 +30,9 @@ internal sealed class JobWorker(JobScheduler scheduler)
 
     /// <summary>Whether the last round has failed, so that waiting for this worker may be in vain.</summary>
     public bool HasFailed => _failure is not null;
+
+    /// <summary>Whether it is retried only about once a second, because its steps are costly.</summary>
+    public bool BacksOff => HasFailed && options.HasFlag(JobOptions.LongRunning);
 
     /// <summary>Adds a job. All are added before the scheduler starts.</summary>
     public JobWorker Add(Func<ValueTask<JobStatus>> step, Action? reset = null)
@@ -79,7 +77,7 @@ internal sealed class JobWorker(JobScheduler scheduler)
     /// <summary>Asks for a run. It never begins on this thread, so locks may be held.</summary>
     public void Wake()
     {
-        if (scheduler.IsStarted && (scheduler.IsPaced || !IsIncremental) && Interlocked.Exchange(ref _isWoken, 1) == 0)
+        if (scheduler.IsStarted && !IsStepped && Interlocked.Exchange(ref _isWoken, 1) == 0)
         {
             _ = scheduler.Post(() => _ = RunAsync());
         }
@@ -164,9 +162,10 @@ internal sealed class JobWorker(JobScheduler scheduler)
         }
     }
 
-    private Task<bool> StartAsync(bool isLong) => isLong && IsLongRunning && !IsStopped && !scheduler.IsInline
-        ? Task.Factory.StartNew(RunToEnd, default, TaskCreationOptions.LongRunning, TaskScheduler.Default)
-        : scheduler.Start(RunRoundAsync);
+    private Task<bool> StartAsync(bool isLong) =>
+        isLong && options.HasFlag(JobOptions.LongRunning) && !IsStopped && !scheduler.IsInline
+            ? Task.Factory.StartNew(RunToEnd, default, TaskCreationOptions.LongRunning, TaskScheduler.Default)
+            : scheduler.Start(RunRoundAsync);
 
     private bool RunToEnd()
     {

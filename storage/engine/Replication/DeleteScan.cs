@@ -3,8 +3,8 @@ using Marekvs.Storage.Engine.Resident;
 
 namespace Marekvs.Storage.Engine.Replication;
 
-/// <summary>Finds the elements of a large collection that may survive a peer's delete, before the key is locked for that
-/// delete: those that a scan finds, and all that are written from now on.</summary>
+/// <summary>Finds the elements of a large collection that may survive a peer's delete, before the key is locked for
+/// that delete: those that a scan finds, and all that are written from now on.</summary>
 internal sealed class DeleteScan : IDisposable
 {
     private readonly KeyspaceData _data;
@@ -46,12 +46,14 @@ internal sealed class DeleteScan : IDisposable
     public long Covered => CoversAll ? _records : Sweep.Changed;
 
     /// <summary>Whether joining the delete would remove more elements one by one than fit in memory.</summary>
-    public bool NeedsSweep => Overwrite is not null || (Sweep.Survivors is null && Sweep.ChangedBytes > _data.Memory.WorkingBytes);
+    public bool NeedsSweep =>
+        Overwrite is not null || (Sweep.Survivors is null && Sweep.ChangedBytes > _data.Memory.WorkingBytes);
 
     /// <summary>No shard lock is held.</summary>
     public void Read()
     {
-        for (Shard shard = _data.ShardOf(Entry.Partition); !CoversAll && !Sweep.IsDone && !NeedsSweep; shard.Queue.GiveWay())
+        Shard shard = _data.ShardOf(Entry.Partition);
+        for (; !CoversAll && !Sweep.IsDone && !NeedsSweep; shard.Queue.GiveWay())
         {
             using PreloadedRange rows = Sweep.Preload();
             lock (shard.Lock)
@@ -73,12 +75,18 @@ internal sealed class DeleteScan : IDisposable
     public IEnumerable<StoredElement>? FindCandidates(VersionVector vector)
     {
         Collection elements = _request.Elements;
-        bool isValid = Overwrite is null && (CoversAll || Sweep.IsDone) && Entry.Elements == elements && IsResident != elements.IsPaged &&
-            (elements.Generation, elements.TrimVersion) == (_request.Generation, _request.TrimVersion) &&
-            _delete.Entries.All(covered => vector[covered.Key] >= covered.Value);
-        return (isValid ? Sweep.Survivors : null)?
+        bool isComplete = Overwrite is null && (CoversAll || Sweep.IsDone);
+        bool isCurrent = Entry.Elements == elements && IsResident != elements.IsPaged &&
+            (elements.Generation, elements.TrimVersion) == (_request.Generation, _request.TrimVersion);
+        if (!isComplete || !isCurrent || !_delete.Entries.All(covered => vector[covered.Key] >= covered.Value))
+        {
+            return null;
+        }
+
+        return Sweep.Survivors?
             .Where(found => !_ranges.IsOther(found.Key))
-            .Select(found => new StoredElement(found.Key, elements.Knows(found.Key) ? elements.Get(found.Key) : found.Value))
+            .Select(found => new StoredElement(
+                found.Key, elements.Knows(found.Key) ? elements.Get(found.Key) : found.Value))
             .Where(static record => !record.State.IsEmpty);
     }
 

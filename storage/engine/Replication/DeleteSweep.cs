@@ -77,7 +77,8 @@ internal sealed class DeleteSweep(
             if (scan.Overwrite is { } overwrite)
             {
                 others.RemoveAll(record => _ranges.IsOther(record.Suffix));
-                new OverwriteJoins(data, context, reader, joins).ReplaceElements(entry, others, new OverwriteRecord(overwrite));
+                new OverwriteJoins(data, context, reader, joins)
+                    .ReplaceElements(entry, others, new OverwriteRecord(overwrite));
             }
 
             commit.Conclude(joins.Effects, ChangeCause.Peer);

@@ -12,7 +12,8 @@ internal sealed class ExpirySweep(KeyspaceData data, ColdReader reader, KeyEntry
     private readonly Stamp _givenAt = entry.DeadlineGivenAt;
 
     /// <summary>False once it is done, or the key is gone or has another deadline.</summary>
-    public bool IsRunning => !Sweep.IsDone && entry is { IsDropped: false, HasDoubtedDeadline: true } && entry.Doubt == ending;
+    public bool IsRunning =>
+        !Sweep.IsDone && entry is { IsDropped: false, HasDoubtedDeadline: true } && entry.Doubt == ending;
 
     private KeySweep Sweep => field ??= new KeySweep(data, reader, entry, Filter);
 
@@ -38,7 +39,8 @@ internal sealed class ExpirySweep(KeyspaceData data, ColdReader reader, KeyEntry
     }
 
     private RecordState? Filter(StoredElement record) =>
-        !_ranges.IsOther(record.Suffix) && NewerPartOf(record.State) is var left && !RecordJoins.IsSame(left, record.State) ? left : null;
+        !_ranges.IsOther(record.Suffix) && NewerPartOf(record.State) is var left &&
+        !RecordJoins.IsSame(left, record.State) ? left : null;
 
     private RecordState NewerPartOf(in RecordState state)
     {

@@ -47,14 +47,16 @@ internal sealed class FlushSweeper(
             var supplies = new CallSupplies();
             try
             {
-                KeyEntry entry = reader.LoadUnswept(new ColdKey(data.HashOf(key.Name), partition, key.Name), supplies);
+                var cold = new ColdKey(data.HashOf(key.Name), partition, key.Name);
+                KeyEntry entry = reader.LoadUnswept(cold, supplies);
                 var progress = new Progress();
                 for (bool hasMore = true; hasMore;)
                 {
                     hasMore = Step(entry, ref progress);
 
                     // In inline mode this may be the thread of a parked call, which still has its locks.
-                    yield return !data.Jobs.IsInline && IsFull(shard) && progress.Sweep?.Changed > 0 ? JobStatus.Checkpoint : JobStatus.More;
+                    bool isFull = !data.Jobs.IsInline && IsFull(shard) && progress.Sweep?.Changed > 0;
+                    yield return isFull ? JobStatus.Checkpoint : JobStatus.More;
                 }
             }
             finally
@@ -96,7 +98,8 @@ internal sealed class FlushSweeper(
                 return false;
             }
 
-            if (progress.Flush != data.Unswept.LatestFlush || (progress.Sweep!.Survivors is not null && progress.Version != entry.Version))
+            if (progress.Flush != data.Unswept.LatestFlush ||
+                (progress.Sweep!.Survivors is not null && progress.Version != entry.Version))
             {
                 progress = Begin(entry);
             }
@@ -133,7 +136,8 @@ internal sealed class FlushSweeper(
 
             VersionVector flushed = clears.FlushedIn(entry.Partition, entry.Name);
             RecordState? filter(StoredElement record) =>
-                record.State.Cleared(flushed, withCounters: true) is var left && (left.IsEmpty || !RecordJoins.IsSame(left, record.State)) ? left : null;
+                record.State.Cleared(flushed, withCounters: true) is var left &&
+                (left.IsEmpty || !RecordJoins.IsSame(left, record.State)) ? left : null;
             return new Progress(new KeySweep(data, reader, entry, filter), data.Unswept.LatestFlush, entry.Version);
         }
     }

@@ -36,7 +36,8 @@ internal sealed class KeyRange(KeyspaceData data, ColdReader reader)
     /// <summary>Reads elements from the store alone, up to the request's number of bytes. That needs no lock.</summary>
     public StoredRange ReadStored(ElementPageRequest request)
     {
-        using IEnumerator<StoredElement> rows = Walk(at => reader.ReadFrom(request.Entry, at), request.Bound, request.End);
+        using IEnumerator<StoredElement> rows =
+            Walk(at => reader.ReadFrom(request.Entry, at), request.Bound, request.End);
         return new StoredRange(request, Take(rows, request.Bytes, request.End, out byte[]? next), next);
     }
 

@@ -14,7 +14,8 @@ namespace Marekvs.Storage.Engine.Replication;
 /// <param name="reader">Reads the store.</param>
 /// <param name="entry">The key, which is pinned.</param>
 /// <param name="filter">Returns what is left of a record, or null to leave it unchanged.</param>
-internal sealed class KeySweep(KeyspaceData data, ColdReader reader, KeyEntry entry, Func<StoredElement, RecordState?> filter)
+internal sealed class KeySweep(
+    KeyspaceData data, ColdReader reader, KeyEntry entry, Func<StoredElement, RecordState?> filter)
 {
     private const int BatchBytes = 32 * 1024;
 
@@ -35,7 +36,8 @@ internal sealed class KeySweep(KeyspaceData data, ColdReader reader, KeyEntry en
 
     /// <summary>Reads the rows of the next batch.</summary>
     /// <exception cref="Abstractions.Storage.StorageException">The store failed.</exception>
-    public PreloadedRange Preload() => _from is null ? default : new PreloadedRange(data, reader, entry, _from, BatchBytes);
+    public PreloadedRange Preload() =>
+        _from is null ? default : new PreloadedRange(data, reader, entry, _from, BatchBytes);
 
     /// <summary>Adds the survivors of the next batch to <see cref="Survivors"/>.</summary>
     public void Scan()

@@ -29,7 +29,8 @@ internal interface IKeyWaiter
     sealed void ParkUntil(Task task)
     {
         Park();
-        _ = task.ContinueWith(_ => Resume(), default, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
+        _ = task.ContinueWith(
+            _ => Resume(), default, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
     }
 
     /// <summary>Lets it go on.</summary>

@@ -16,7 +16,7 @@ internal sealed class StoredKeyLearner
     private volatile bool _hasFailed;
 
     public StoredKeyLearner(KeyspaceData data, IStore store, ILogger logger) =>
-        (_data, _worker) = (data, data.Jobs.AddWorker(isPeriodic: false).Add(() => Learn(store, logger)));
+        (_data, _worker) = (data, data.Jobs.AddWorker(JobOptions.LongRunning).Add(() => Learn(store, logger)));
 
     /// <summary>Whether the store could not be listed; that is not tried again.</summary>
     public bool HasFailed => _hasFailed;

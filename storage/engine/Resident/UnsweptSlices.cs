@@ -14,7 +14,8 @@ internal sealed class UnsweptSlices(PartitionTable partitions, JobWorker worker)
     /// <summary>Sweeps one stale key, for whoever loads it. Set when the keyspace is assembled.</summary>
     public Action<KeyEntry> SweepKey { private get; set; } = null!;
 
-    public byte[]? Refusal => worker.HasFailed ? [.. "TRYAGAIN a flush could not be finished yet: see the log"u8] : null;
+    public byte[]? Refusal =>
+        worker.HasFailed ? [.. "TRYAGAIN a flush could not be finished yet: see the log"u8] : null;
 
     public bool IsEmpty => Volatile.Read(ref _count) == 0;
 

@@ -5,7 +5,7 @@ namespace Marekvs.Storage.Engine.Execution;
 
 /// <summary>Removes the next few elements of a <see cref="RangeSweep"/>. The store is read without the key's lock. Nothing is journaled,
 /// because the tombstone is kept until a checkpoint has the result.</summary>
-internal sealed class SweepSlices(KeyspaceData data, ColdReader reader, ChangeCommit changes, EngineCall call)
+internal sealed class RangeSweepBatches(KeyspaceData data, ColdReader reader, ChangeCommit changes, EngineCall call)
 {
     private const int PageBytes = 64 * 1024;
 
@@ -20,10 +20,10 @@ internal sealed class SweepSlices(KeyspaceData data, ColdReader reader, ChangeCo
     /// <summary>The elements that are visited while a lock is held.</summary>
     private int Length { get; } = Math.Clamp(data.RangeSweeps.Threshold / 8, 1, LargeKeyLimits.SliceRecordsMax);
 
-    /// <summary>The memory of the empty records that stand for removed rows of paged collections until a checkpoint.</summary>
+    /// <summary>The memory of the empty records that stand for removed rows until a checkpoint.</summary>
     public long EmptiedBytes { get; set; }
 
-    /// <summary>Runs one slice, and completes the sweep after its last.</summary>
+    /// <summary>Runs one batch, and completes the sweep after its last.</summary>
     /// <param name="sweep">The sweep.</param>
     /// <returns>Whether it has read the store.</returns>
     /// <exception cref="Abstractions.Storage.StorageException">The store failed.</exception>
@@ -47,7 +47,7 @@ internal sealed class SweepSlices(KeyspaceData data, ColdReader reader, ChangeCo
         }
     }
 
-    /// <returns>What has to be read first; null when the slice is done.</returns>
+    /// <returns>What has to be read first; null when the batch is done.</returns>
     private ColdRequest? TryRun(RangeSweep sweep)
     {
         (Shard shard, ulong hash) = (data.ShardOf(sweep.Partition), data.HashOf(sweep.Name));
@@ -145,14 +145,14 @@ internal sealed class SweepSlices(KeyspaceData data, ColdReader reader, ChangeCo
         }
     }
 
-    /// <summary>Reads the records of a slice, which ends with its page at the latest.</summary>
+    /// <summary>Reads the records of a batch, which ends with its page at the latest.</summary>
     /// <returns>Their number.</returns>
     private int Read(KeyEntry entry, byte[] from, byte[] to, out byte[]? next)
     {
         int count = 0;
         next = null;
 
-        // The next slice would read the rest of a longer page again.
+        // The next batch would read the rest of a longer page again.
         ElementPage? page = entry.Elements!.IsPaged ? PagedCursor.FindPage(call, entry, from[0], from, reverse: false, PageBytes, Length) : null;
         if (!call.Needs.IsEmpty)
         {
