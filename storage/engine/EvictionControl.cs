@@ -25,7 +25,7 @@ internal sealed class EvictionControl : IDisposable
         _evictor = new Evictor(
             data, context, runner, new VictimChoice(sampler, stored, random), Usage, new LedgerTrimmer(data, sampler, stored, random));
         var census = new KeyCensus(data, reader, context.Times);
-        JobWorker counting = data.Jobs.AddWorker(isPeriodic: false).Add(() => TakeCensus(census));
+        JobWorker counting = data.Jobs.AddWorker(JobOptions.LongRunning).Add(() => TakeCensus(census));
         data.Jobs.Eviction.Add(() => StartCensus(counting)).Add(_evictor.StepAsync);
     }
 

@@ -120,7 +120,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         _data.Packing.IsEager = options.PacksEagerly;
         var counts = new CallCounts();
         _reader = new ColdReader(_data, store, counts, options.ReaderThreads, options.RunsInline, logger);
-        _learner = new StoredKeyLearner(_data, store, options.RunsInline, logger);
+        _learner = new StoredKeyLearner(_data, store, logger);
 
         // What is applied, here and elsewhere.
         Origin origin = state?.Origin.Node == options.Node ? state.Origin : new Origin(options.Node, 1);
@@ -146,7 +146,6 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
                 _data, _context, _reader, _tombstones, _notifications, _refusals, locks, NewRandom())),
         ];
         _changes = new ChangeCommit(_data, _context, _notifications);
-        _data.Moves.HasReplicas = () => _changes.Propagate is not null;
         var expiry = new Expiry(_context, _changes);
         var commit = new CallCommit(_data, _context, journal, _changes, expiry, options.EntryBytesMax);
         var outside = new OutsideCall(_data, _context, NewRandom, time);
@@ -161,10 +160,10 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         _eviction = new EvictionControl(_data, _context, _runner, _reader, new Random((int)hashSeed));
         _reaper = new Reaper(_data, _context, _reader, expiry, calls, commit);
         var sweeping = new EngineCall(_data, _context, _reader, _tombstones, _notifications, _refusals, locks, random);
-        _trims = new RangeSweeper(_data, new SweepSlices(_data, _reader, _changes, sweeping));
+        _trims = new RangeSweeper(_data, new RangeSweepBatches(_data, _reader, _changes, sweeping));
 
         // Peers.
-        ApplyLock applyLock = ApplyLock;
+        ApplyLock applyLock = ApplyLock = new ApplyLock(_data);
         var watches = new PartitionWatches();
         StreamCursors cursors = _remembered.Cursors;
         _sweeper = new TombstoneSweeper(_data, _context, _reader, _tombstones, _changes);
@@ -184,7 +183,8 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         });
         var chunks = new ChunkReader(_data, _reader);
         _exchange = new PartitionExchange(
-            _data, _context, locks, journal, _reader, chunks, _tombstones, _changes, watches, overtaken, _waits.Memory, applyLock, deletes);
+            _data, _context, locks, journal, _reader, chunks, _tombstones, _changes, watches, overtaken,
+            _waits.Memory, applyLock, deletes);
         _copies = new KeyCopies(
             _data, _context, journal, _reader, chunks, _tombstones, _changes, _copyStamps, _notifications.Peers, overtaken, applyLock);
         var partitions = new PartitionSweeper(_data, _context, _remembered.Held, _reader, _tombstones, _changes, new SweepPace(_data, journal));
@@ -202,7 +202,8 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         // The store.
         _state = new NodeState(_data, _context, journal, _remembered, hashSeed, applyLock);
         var pace = new CheckpointPace(
-            options.CheckpointInterval, options.CheckpointIntervalUnderLoad, options.CheckpointBytes, options.SegmentBytes);
+            options.CheckpointInterval, options.CheckpointIntervalUnderLoad, options.CheckpointBytes,
+            options.SegmentBytes);
         _rounds = new CheckpointRounds(_data, store, journal, pace, time, _state, _tombstones, _waits.Memory, () => RetainedFrom);
         Backup = new KeyspaceBackup(store, journal, _rounds, locks);
         Snapshots = new PartitionSnapshots(_context, store, journal, _rounds, _exchange);
@@ -211,12 +212,13 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         Export = new KeyspaceExport(_data, _context, store, _rounds, locks, feed, time);
         _loader = new BulkLoader(
             _data, _context, store, journal, _tombstones, _rounds, _exchange,
-            () => Backup.Retained != long.MaxValue || _changes.Propagate is not null, applyLock);
+            () => Backup.Retained != long.MaxValue || _data.HasReplicas, applyLock);
         _whenFailed = Task.WhenAny(journal.WhenFailed, _rounds.WhenStoreFailed);
         var flushes = new FlushSweeper(_data, _context.Clears, _reader, _tombstones, _changes);
         _data.Unswept.SweepKey = flushes.Sweep;
         _modules = new ModuleRuntime(
-            options.Modules?.Extensions ?? [], _data, _context, _remembered.Held.All, store, _reader.Keys, _runner, _rounds, options.RunsInline, logger);
+            options.Modules?.Extensions ?? [], _data, _context, _remembered.Held.All, store, _reader.Keys, _runner,
+            _rounds, logger);
         options.Modules?.Attach(_modules);
 
         // Background work.
@@ -244,7 +246,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         if (options.BackgroundWork)
         {
             var growth = new GrowthCollection();
-            jobs.AddWorker()
+            jobs.AddWorker(JobOptions.Periodic)
                 .Add(() => growth.Look(_data.EntryBytes))
                 .Add(() => _collection.Look(isBusy: _reaper.IsBehind))
                 .Add(() => upkeep.AdjustTicks(hasWork: _collection.IsDue || partitions.IsBusy));
@@ -300,7 +302,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
 
     bool IReplica.IsSavingIncarnation => !_incarnationSaved.IsCompleted;
 
-    internal ApplyLock ApplyLock { get; } = new();
+    internal ApplyLock ApplyLock { get; }
 
     /// <inheritdoc/>
     public IKeyCopies Copies => _copies;
@@ -531,7 +533,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         }
         catch
         {
-            keyspace?._learner.Dispose();
+            keyspace?._data.Jobs.StopAsync().GetAwaiter().GetResult();
             keyspace?._reader.Dispose();
             keyspace?._data.Digests.Dispose();
             journal.Dispose();
@@ -719,7 +721,6 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
             }
         }
 
-        _learner.Dispose();
         await _reader.DisposeAsync().ConfigureAwait(false);
         _data.Digests.Dispose();
         _syncer.Dispose();

@@ -884,7 +884,7 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
         // Redis replicas get a change key by key, in no order, so a RENAME has to be all of it.
         bool isLarge = SeenUnswept(source) is { Elements: { } elements, Value.IsVisible: false } &&
             _data.LargeKeys.IsMoved(elements, _data.Memory.BytesMax);
-        if (!(isValue || isCostlyToCopy || isLarge) || Flushes.HasAny || (_data.Moves.HasReplicas() && (_runsCommands || !_effects.IsEmpty)) ||
+        if (!(isValue || isCostlyToCopy || isLarge) || Flushes.HasAny || (_data.HasReplicas && (_runsCommands || !_effects.IsEmpty)) ||
             StoredName.SpaceOf(StoredNameOf(source)) != StoredName.SpaceOf(StoredNameOf(destination)))
         {
             return false;

@@ -41,7 +41,8 @@ internal sealed class Evictor(
                 _waiting.Add(write);
             }
 
-            hasMore = data.Ledger is { } ledger && context.Cluster.IsServing() && await EvictAsync(ledger).ConfigureAwait(false);
+            hasMore = data.Ledger is { } ledger && context.Cluster.IsServing() &&
+                await EvictAsync(ledger).ConfigureAwait(false);
             return hasMore ? JobStatus.More : JobStatus.Idle;
         }
         finally

@@ -102,7 +102,7 @@ internal sealed class Publication
         }
 
         cell.Join(published.ToCell());
-        _context.Prune(cell, _record.Partition);
+        _context.PurgeRule.Prune(cell, _record.Partition);
         RecordState joined = RecordState.From(cell);
         return _data.Types.KindOf(tag) is { Merge: not null } kind && survivor.Payload is not null && joined.Payload is not null
             ? joined.Amended(MergedPayloads.Of(kind, survivor.Visible, published.Visible))

@@ -132,6 +132,10 @@ internal sealed class KeyspaceData
 
     public HiddenKeys Hidden { get; } = new();
 
+
+    /// <summary>Whether Redis replicas are sent the changes. It is only switched on with all shards locked.</summary>
+    public bool HasReplicas { get; set; }
+
     public HeadMoves Moves { get; } = new();
 
     public LargeKeyLimits LargeKeys { get; init; }

@@ -5,7 +5,7 @@ namespace Marekvs.Storage.Engine.Execution;
 
 /// <summary>Removes the next few elements of a <see cref="RangeSweep"/>. The store is read without the key's lock. Nothing is journaled,
 /// because the tombstone is kept until a checkpoint has the result.</summary>
-internal sealed class SweepSlices(KeyspaceData data, ColdReader reader, ChangeCommit changes, EngineCall call)
+internal sealed class RangeSweepBatches(KeyspaceData data, ColdReader reader, ChangeCommit changes, EngineCall call)
 {
     private const int PageBytes = 64 * 1024;
 
@@ -20,10 +20,10 @@ internal sealed class SweepSlices(KeyspaceData data, ColdReader reader, ChangeCo
     /// <summary>The elements that are visited while a lock is held.</summary>
     private int Length { get; } = Math.Clamp(data.RangeSweeps.Threshold / 8, 1, LargeKeyLimits.SliceRecordsMax);
 
-    /// <summary>Counts the empty records that stand for removed rows of paged collections.</summary>
-    public (int Count, long NameBytes) Emptied { get; set; }
+    /// <summary>The memory of the empty records that stand for removed rows until a checkpoint.</summary>
+    public long EmptiedBytes { get; set; }
 
-    /// <summary>Runs one slice, and completes the sweep after its last.</summary>
+    /// <summary>Runs one batch, and completes the sweep after its last.</summary>
     /// <param name="sweep">The sweep.</param>
     /// <returns>Whether it has read the store.</returns>
     /// <exception cref="Abstractions.Storage.StorageException">The store failed.</exception>
@@ -47,7 +47,7 @@ internal sealed class SweepSlices(KeyspaceData data, ColdReader reader, ChangeCo
         }
     }
 
-    /// <returns>What has to be read first; null when the slice is done.</returns>
+    /// <returns>What has to be read first; null when the batch is done.</returns>
     private ColdRequest? TryRun(RangeSweep sweep)
     {
         (Shard shard, ulong hash) = (data.ShardOf(sweep.Partition), data.HashOf(sweep.Name));
@@ -114,9 +114,6 @@ internal sealed class SweepSlices(KeyspaceData data, ColdReader reader, ChangeCo
         // A sweep that is not hidden may remove the elements of those that are.
         HiddenRanges? hidden = elements.Hidden?.Sweeps.Contains(sweep) == true ? elements.Hidden : null;
         elements.Hidden = null;
-
-        // An index leads to all leaves in turn. If most elements go, each leaf would be copied several times before it is empty.
-        sweep.Uncompacted ??= isByIndex && !elements.IsPaged && 2 * sweep.Tombstone.Count > elements.CountOf(sweep.Kind.Tag) ? entry : null;
         int removed = Remove(sweep, entry, count);
         (elements.Hidden, sweep.Remaining) = (hidden, sweep.Remaining - removed);
         if (elements.IsPaged && removed == count)
@@ -148,14 +145,14 @@ internal sealed class SweepSlices(KeyspaceData data, ColdReader reader, ChangeCo
         }
     }
 
-    /// <summary>Reads the records of a slice, which ends with its page at the latest.</summary>
+    /// <summary>Reads the records of a batch, which ends with its page at the latest.</summary>
     /// <returns>Their number.</returns>
     private int Read(KeyEntry entry, byte[] from, byte[] to, out byte[]? next)
     {
         int count = 0;
         next = null;
 
-        // The next slice would read the rest of a longer page again.
+        // The next batch would read the rest of a longer page again.
         ElementPage? page = entry.Elements!.IsPaged ? PagedCursor.FindPage(call, entry, from[0], from, reverse: false, PageBytes, Length) : null;
         if (!call.Needs.IsEmpty)
         {
@@ -190,7 +187,6 @@ internal sealed class SweepSlices(KeyspaceData data, ColdReader reader, ChangeCo
         (Collection elements, CallEffects effects, int removed) = (entry.Elements!, call.Effects, 0);
         try
         {
-            elements.Tree.DeferCompaction(sweep.Uncompacted is not null);
             for (int i = 0; i < count; i++)
             {
                 (byte[] suffix, RecordState state) = _records[i];
@@ -204,7 +200,7 @@ internal sealed class SweepSlices(KeyspaceData data, ColdReader reader, ChangeCo
 
             for (int step = 0; elements.IsPaged && step < effects.Steps.Count; step++)
             {
-                Emptied = (Emptied.Count + 1, Emptied.NameBytes + effects.SuffixOf(effects.Steps[step]).Length);
+                EmptiedBytes += LargeKeyLimits.RecordCost + effects.SuffixOf(effects.Steps[step]).Length;
             }
 
             return removed;
@@ -213,10 +209,6 @@ internal sealed class SweepSlices(KeyspaceData data, ColdReader reader, ChangeCo
         {
             effects.Undo();
             throw;
-        }
-        finally
-        {
-            elements.Tree.DeferCompaction(false);
         }
     }
 }
