@@ -113,14 +113,8 @@ public static class Limits
     /// <summary>The share of the heap that the buffers of clients that do not read may take together.</summary>
     public const int UnreadOutputPercent = 25;
 
-    /// <summary>The free disk space that files with spilled client buffers must leave.</summary>
-    public const int SpillFreeDiskBytesMin = 1024 * 1024 * 1024;
-
     /// <summary>A node with less data preallocates no disk space for deletes, which would free little.</summary>
     public const int BallastDataBytesMin = 32 * 1024 * 1024;
-
-    /// <summary>Open files with spilled client buffers. More could leave the store without file descriptors.</summary>
-    public const int SpillFilesMax = 2048;
 
     /// <summary>All buffers of a client count towards eviction once it has been stalled for this long; sooner if others compete for
     /// the memory.</summary>
@@ -157,7 +151,7 @@ public static class Limits
     /// <summary>Bytes of one journal entry; a command that stages more is refused.</summary>
     public const int EntryBytesMax = 1024 * 1024 * 1024;
 
-    /// <summary>Bytes of the commands queued between MULTI and EXEC.</summary>
+    /// <summary>Bytes of the commands that a Redis master queues between MULTI and EXEC.</summary>
     public const int QueuedBytesMax = 512 * 1024 * 1024;
 
     /// <summary>Bytes of memory that the fieldsets of one connection may take (HIMPORT PREPARE).</summary>

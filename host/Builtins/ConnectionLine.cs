@@ -27,47 +27,25 @@ internal static class ConnectionLine
         int queued = (session.Flags & SessionFlags.Queues) != 0 ? session.Transaction.Entries.Count : -1;
         long replies = session.Writer.Length;
         long output = session.OutputBytes;
-        text.Append(
-            CultureInfo.InvariantCulture,
-            $"id={session.Id} addr={session.RemoteAddress} laddr={session.LocalAddress} fd={session.Descriptor} ");
-        text.Append(
-            CultureInfo.InvariantCulture,
-            $"name={session.Name} age={age} idle={idle} flags={FlagsOf(session)} db={session.Database} ");
-        text.Append(
-            CultureInfo.InvariantCulture,
-            $"sub={session.Subscriptions.Count(SubscriptionKind.Channel)} ");
-        text.Append(
-            CultureInfo.InvariantCulture,
-            $"psub={session.Subscriptions.Count(SubscriptionKind.Pattern)} ");
-        text.Append(
-            CultureInfo.InvariantCulture,
-            $"ssub={session.Subscriptions.Count(SubscriptionKind.Shard)} multi={queued} ");
-        text.Append(
-            CultureInfo.InvariantCulture,
-            $"watch={commands.Watches.Count} qbuf={query} qbuf-free=0 argv-mem=0 multi-mem={session.Transaction.ArgumentBytes} rbs={replies} rbp={replies} ");
-        text.Append(
-            CultureInfo.InvariantCulture,
-            $"obl={replies} oll={(output > 0 ? 1 : 0)} omem={output} tot-mem={session.MemoryBytes} ");
-        text.Append(
-            CultureInfo.InvariantCulture,
-            $"events={(session.Output.WaitingBytes > 0 ? "rw" : "r")} cmd={session.LastCommand?.DisplayName ?? "NULL"} ");
-        text.Append(
-            CultureInfo.InvariantCulture,
-            $"user={session.User.Name} redir={session.Tracking.Mode?.Redirect ?? -1} resp={session.Writer.ProtocolVersion} ");
-        text.Append(
-            CultureInfo.InvariantCulture,
-            $"lib-name={session.LibraryName} lib-ver={session.LibraryVersion} ");
         ClientTraffic traffic = session.Traffic;
+        Subscriptions subscriptions = session.Subscriptions;
+        string events = session.Output.WaitingBytes > 0 ? "rw" : "r";
         text.Append(
             CultureInfo.InvariantCulture,
-            $"tot-net-in={traffic.InputBytes} tot-net-out={traffic.OutputBytes} ");
-        text.Append(
-            CultureInfo.InvariantCulture,
-            $"tot-cmds={traffic.Commands + session.Tally.Commands} read-events={traffic.Reads} ");
-        text.Append(
-            CultureInfo.InvariantCulture,
-            $"avg-pipeline-len-sum={traffic.Commands} avg-pipeline-len-cnt={traffic.Pipelines} ");
-        text.Append(CultureInfo.InvariantCulture, $"omem-shared=0 omem-unshared={output}");
+            $"id={session.Id} addr={session.RemoteAddress} laddr={session.LocalAddress} fd={session.Descriptor} " +
+            $"name={session.Name} age={age} idle={idle} flags={FlagsOf(session)} db={session.Database} " +
+            $"sub={subscriptions.Count(SubscriptionKind.Channel)} " +
+            $"psub={subscriptions.Count(SubscriptionKind.Pattern)} " +
+            $"ssub={subscriptions.Count(SubscriptionKind.Shard)} multi={queued} watch={commands.Watches.Count} " +
+            $"qbuf={query} qbuf-free=0 argv-mem=0 multi-mem={commands.Bytes} rbs={replies} rbp={replies} " +
+            $"obl={replies} oll={(output > 0 ? 1 : 0)} omem={output} tot-mem={session.MemoryBytes} " +
+            $"events={events} cmd={session.LastCommand?.DisplayName ?? "NULL"} user={session.User.Name} " +
+            $"redir={session.Tracking.Mode?.Redirect ?? -1} resp={session.Writer.ProtocolVersion} " +
+            $"lib-name={session.LibraryName} lib-ver={session.LibraryVersion} " +
+            $"tot-net-in={traffic.InputBytes} tot-net-out={traffic.OutputBytes} " +
+            $"tot-cmds={traffic.Commands + session.Tally.Commands} read-events={traffic.Reads} " +
+            $"avg-pipeline-len-sum={traffic.Commands} avg-pipeline-len-cnt={traffic.Pipelines} " +
+            $"omem-shared=0 omem-unshared={output}");
         text.Append(session.Capabilities.Length == 0 ? "\n" : $" capa={session.Capabilities}\n");
     }
 

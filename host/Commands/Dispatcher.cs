@@ -115,10 +115,6 @@ internal sealed class Dispatcher
     /// <param name="args">The command.</param>
     public Step Release(Session session, CommandArgs args) => Start(session, session.LastCommand!, args, behind: default);
 
-    /// <summary>Runs an EXEC that has waited to load its commands.</summary>
-    public Step ReleaseSpilled(Session session, CommandArgs args) =>
-        session.Transaction.TryLoad() ? Release(session, args) : Reject(session, session.LastCommand, RespErrors.OutOfMemory);
-
     /// <summary>The row of a command; null when there is none of that name.</summary>
     public CommandSpec? Find(ReadOnlySpan<byte> name) => _table.Find(name)?.Spec;
 
@@ -439,11 +435,6 @@ internal sealed class Dispatcher
         if (IsHeld(session, entry))
         {
             return Step.Held;
-        }
-
-        if (session.Transaction.IsSpilled && entry.Spec.Name == TransactionQueue.Exec)
-        {
-            return Step.Spilled;
         }
 
         if ((session.Flags & SessionFlags.Queues) == 0 ||

@@ -18,9 +18,6 @@ internal enum Step
     /// <summary>There is no memory for the reply of a read: dispatch it again when it has its turn.</summary>
     Deferred,
 
-    /// <summary>The request, or the transaction that it ends, is on disk: load and dispatch it when it has its turn.</summary>
-    Spilled,
-
     /// <summary>Replies have piled up, or one comes later: send them, then go on.</summary>
     Send,
 

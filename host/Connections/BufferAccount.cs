@@ -10,14 +10,14 @@ internal sealed class BufferAccount(BufferBudget budget)
     private Gauge _input;
     private Gauge _reply;
     private Gauge _queued;
-    private long _spilledInputBytes;
+    private long _transactionBytes;
     private int _idleBytes;
 
     /// <summary>Commands that have been received and have not ended.</summary>
     public long InputBytes => _input.Bytes;
 
-    /// <summary>The part of the input that is in memory.</summary>
-    public long ResidentInputBytes => _input.Bytes - _spilledInputBytes;
+    /// <summary>The part of the input that has had its turn in <see cref="BufferBudget.Requests"/>.</summary>
+    public long AdmittedBytes { get; private set; }
 
     /// <summary>The reply that is being produced, and those that wait for the client to read.</summary>
     public long OutputBytes => _reply.Bytes + _queued.Bytes;
@@ -40,18 +40,29 @@ internal sealed class BufferAccount(BufferBudget budget)
     /// <summary>How often all that the client had sent was answered.</summary>
     public long RoundTrips { get; set; }
 
-    public void SetInput(long residentBytes, long spilledBytes)
+    public void SetInput(long bytes)
     {
-        if (spilledBytes != _spilledInputBytes)
-        {
-            budget.CountSpilledInput(spilledBytes - _spilledInputBytes);
-            _spilledInputBytes = spilledBytes;
-        }
-
-        long bytes = residentBytes + spilledBytes;
         if (bytes != _input.Bytes)
         {
             budget.CountInput(_input.Set(bytes, budget));
+        }
+    }
+
+    public void SetAdmitted(long bytes)
+    {
+        long change = bytes - AdmittedBytes;
+        AdmittedBytes = bytes;
+        budget.CountAdmitted(change);
+    }
+
+    /// <summary>Reports the size of its queued commands.</summary>
+    public void SetTransaction(long bytes)
+    {
+        long counted = bytes == 0 ? 0 : Math.Min(bytes, budget.Share);
+        if (counted != _transactionBytes)
+        {
+            budget.CountTransactions(counted - _transactionBytes);
+            _transactionBytes = counted;
         }
     }
 
@@ -80,14 +91,23 @@ internal sealed class BufferAccount(BufferBudget budget)
         return _idleBytes == bytes;
     }
 
+    /// <summary>Ends the wait of a client that is being closed, from any thread.</summary>
+    public void CancelWait()
+    {
+        budget.Requests.CancelWait(this);
+        budget.Replies.CancelWait(this);
+    }
+
     /// <summary>The loop has ended. Queued output counts until it is sent or discarded.</summary>
     public void Close()
     {
-        SetInput(0, 0);
+        SetInput(0);
+        SetAdmitted(0);
         SetReply(0);
         TryKeep(0);
-        budget.CancelWait(this);
-        budget.EndTurn(this);
+        CancelWait();
+        budget.Requests.EndTurn(this);
+        budget.Replies.EndTurn(this);
     }
 
     /// <summary>The size of one kind of buffer.</summary>

@@ -2,19 +2,18 @@ using Marekvs.Abstractions;
 
 namespace Marekvs.Host.Connections;
 
-/// <summary>The running total of the buffers of all clients, and the backpressure that follows from it. Each client reports to it
-/// through a <see cref="BufferAccount"/>; <see cref="ClientMemory"/> evicts where backpressure is not enough.</summary>
-/// <remarks>Backpressure starts well below <see cref="Limit"/>, so that clients that keep reading are slowed down instead of evicted.
-/// The lock is a leaf lock.</remarks>
+/// <summary>The memory pool of all clients. Each reports what it holds to its <see cref="BufferAccount"/>, and a buffer
+/// grows, waits in an <see cref="AdmissionQueue"/>, or is refused. <see cref="ClientMemory"/> evicts clients where that
+/// is not enough.</summary>
+/// <remarks>Backpressure starts well below <see cref="Limit"/>, so that clients that keep reading are slowed down
+/// instead of evicted. Requests and replies wait apart: otherwise a stalled sender would delay reads, and a client that
+/// does not read would delay writes.</remarks>
 internal sealed class BufferBudget
 {
+    // Makes the check and the reservation of a reply atomic. Only the queues' locks are taken under it.
     private readonly Lock _lock = new();
-    private readonly LinkedList<(BufferAccount Account, TaskCompletionSource Turn)> _waiting = new();
-    private BufferAccount? _admitted;
-    private bool _admitsOldest;
-    private volatile int _waitingCount;
     private long _inputBytes;
-    private long _spilledInputBytes;
+    private long _admittedBytes;
     private long _outputBytes;
     private long _idleBytes;
     private long _transactionBytes;
@@ -22,7 +21,11 @@ internal sealed class BufferBudget
     // The total with each buffer capped at one share. Small buffers go by it, so that one large buffer does not hold them up.
     private long _cappedBytes;
 
-    public BufferBudget() => LargeRequests = new LargeRequestQueue(() => SoftLimit / 16);
+    public BufferBudget()
+    {
+        Requests = new AdmissionQueue(_ => Volatile.Read(ref _admittedBytes) <= SoftLimit / 16, prefersReaders: false);
+        Replies = new AdmissionQueue(HasRoomForReply, prefersReaders: true);
+    }
 
     /// <summary>The heap.</summary>
     public HeapRoom Room { get; set; } = HeapRoom.OfProcess;
@@ -30,9 +33,11 @@ internal sealed class BufferBudget
     /// <summary>The heap's share of the memory budget. With <c>memory.max</c> alone it is less than the heap's limit.</summary>
     public Func<long> HeapShareBytes { get; set; } = static () => long.MaxValue;
 
-    public LargeRequestQueue LargeRequests { get; }
+    /// <summary>Large requests, whose rest stays in the socket meanwhile. See <see cref="IsInputFullFor"/>.</summary>
+    public AdmissionQueue Requests { get; }
 
-    public BufferSpill Spill { get; } = new();
+    /// <summary>Reads whose reply <see cref="TryReserve"/> has refused.</summary>
+    public AdmissionQueue Replies { get; }
 
     /// <summary>What clients that do not read may hold together.</summary>
     public long Limit => Room.Capacity / 100 * Limits.UnreadOutputPercent;
@@ -57,7 +62,7 @@ internal sealed class BufferBudget
     /// </summary>
     public long Share => Math.Max(1, Limit / 16);
 
-    /// <summary>The input and output buffers of all clients, including spilled ones.</summary>
+    /// <summary>The input and output buffers of all clients.</summary>
     public long Bytes => Volatile.Read(ref _inputBytes) + Volatile.Read(ref _outputBytes);
 
     /// <summary>Whether a client's commands have to wait as soon as its socket is full.</summary>
@@ -66,44 +71,36 @@ internal sealed class BufferBudget
     /// <summary>Whether a client may collect a request of more than a few kilobytes.</summary>
     public bool HasRoomForRequest => Volatile.Read(ref _cappedBytes) <= RefusalBytes;
 
-    /// <summary>The commands that wait for memory for their reply.</summary>
-    public int WaitingCount => _waitingCount;
+    /// <summary>Whether a large transaction may queue another command. Open transactions cannot wait for each other,
+    /// since only their clients can end them. Each counts with at most one <see cref="Share"/>, so only the heap limits
+    /// a few large ones.</summary>
+    public bool HasRoomForTransaction => Volatile.Read(ref _transactionBytes) <= Limit;
 
-    /// <summary>The counterpart of <see cref="Limit"/> that only slows clients down and spills their buffers.</summary>
+    /// <summary>The counterpart of <see cref="Limit"/> that only slows clients down.</summary>
     private long SoftLimit => Math.Min(Limit, HeapShareBytes() / 100 * Limits.UnreadOutputPercent);
 
     /// <summary>Above this, what cannot wait is refused.</summary>
     private long RefusalBytes => Limit + (Limit / 2);
 
-    private long ResidentInputBytes => Volatile.Read(ref _inputBytes) - Volatile.Read(ref _spilledInputBytes);
-
-    /// <summary>Whether a client's large request has to join <see cref="LargeRequests"/>.</summary>
-    public bool IsInputFullFor(BufferAccount account) => ResidentInputBytes - account.ResidentInputBytes > SoftLimit / 4;
-
-    /// <summary>Whether a client's unfinished request has to wait on disk, because stalled senders have passed <see cref="LargeRequests"/>.
-    /// </summary>
-    public bool MustSpillRequest(BufferAccount account) => SoftLimit < Limit && ResidentInputBytes - account.ResidentInputBytes > SoftLimit / 2;
-
-    /// <summary>Whether a client's commands that cannot run yet have to wait on disk.</summary>
-    public bool MustSpillPipeline(long bytes) => bytes >= LargeRequestQueue.BytesMin && SoftLimit < Limit && ResidentInputBytes > SoftLimit / 8;
-
-    /// <summary>Whether a client's further commands have to wait for its EXEC on disk.</summary>
-    /// <param name="ownBytes">Its part of what <see cref="CountTransactions"/> has counted.</param>
-    public bool MustSpillTransaction(long ownBytes) => Volatile.Read(ref _transactionBytes) - ownBytes > SoftLimit / 4;
-
-    public SpilledCommands SpillCommands() => new(Spill, Room);
-
-    /// <summary>Whether more output for a client has to wait on disk. The reply that it has just produced is left out.</summary>
-    public bool MustSpill(BufferAccount account) =>
-        SoftLimit < Limit && Volatile.Read(ref _outputBytes) - Spill.OutputBytes - (account.OutputBytes - account.QueuedBytes) > SoftLimit / 2;
+    /// <summary>Whether a client's large request has to wait in <see cref="Requests"/>.</summary>
+    public bool IsInputFullFor(BufferAccount account) =>
+        Volatile.Read(ref _inputBytes) - account.InputBytes > SoftLimit / 4;
 
     public void CountCapped(long change) => Interlocked.Add(ref _cappedBytes, change);
 
     public void CountInput(long change) => Interlocked.Add(ref _inputBytes, change);
 
-    public void CountSpilledInput(long change) => Interlocked.Add(ref _spilledInputBytes, change);
+    /// <summary>Counts requests that have had their turn and whose commands have not ended.</summary>
+    public void CountAdmitted(long change)
+    {
+        Interlocked.Add(ref _admittedBytes, change);
+        if (change < 0)
+        {
+            Requests.AdmitNext();
+        }
+    }
 
-    /// <summary>Counts the queued commands that are in memory. They are not part of <see cref="Bytes"/>.</summary>
+    /// <summary>Counts queued commands. They are not part of <see cref="Bytes"/>, which backpressure reduces.</summary>
     public void CountTransactions(long change) => Interlocked.Add(ref _transactionBytes, change);
 
     public void CountOutput(long change)
@@ -111,7 +108,7 @@ internal sealed class BufferBudget
         Interlocked.Add(ref _outputBytes, change);
         if (change < 0)
         {
-            AdmitNext();
+            Replies.AdmitNext();
         }
     }
 
@@ -133,99 +130,18 @@ internal sealed class BufferBudget
         {
             if (reclaims)
             {
-                (IsReclaimDue, account.HasReclaimed, _admitsOldest) = (true, true, false);
+                (IsReclaimDue, account.HasReclaimed) = (true, true);
             }
 
+            bool fitsAsSmall = !isLarge && Volatile.Read(ref _cappedBytes) <= OutputBytesMax;
             bool isGranted = canWait
-                ? !reclaims && (_admitted == account || HasRoomFor(account) || (!isLarge && Volatile.Read(ref _cappedBytes) <= OutputBytesMax))
+                ? !reclaims && (Replies.Holder == account || HasRoomForReply(account) || fitsAsSmall)
                 : !isLarge || (IsReclaimDue ? others <= Limit / 4 : bytes <= Share || others <= RefusalBytes);
             account.SetReply(isGranted ? bytes : 0);
             return isGranted;
         }
     }
 
-    /// <summary>Completes when a client's command may run again. Its reply is then granted, until <see cref="EndTurn"/>.</summary>
-    public Task WaitForTurn(BufferAccount account)
-    {
-        var turn = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        lock (_lock)
-        {
-            _waiting.AddLast((account, turn));
-            _waitingCount = _waiting.Count;
-            AdmitNext();
-        }
-
-        return turn.Task;
-    }
-
-    /// <summary>Lets the next waiting command run, if this client had the turn.</summary>
-    public void EndTurn(BufferAccount account)
-    {
-        if (_admitted == account)
-        {
-            lock (_lock)
-            {
-                _admitted = null;
-                AdmitNext();
-            }
-        }
-    }
-
-    /// <summary>Ends the wait of a client that is being closed, from any thread.</summary>
-    public void CancelWait(BufferAccount account)
-    {
-        LargeRequests.Leave(account);
-        lock (_lock)
-        {
-            for (var node = _waiting.First; node is not null; node = node.Next)
-            {
-                if (node.Value.Account == account)
-                {
-                    EndWait(node);
-                    return;
-                }
-            }
-        }
-    }
-
-    /// <summary>Gives a waiting command the turn if there is room. The oldest goes every other time, so that none starves. In between
-    /// goes the client that is most likely to read, so that it need not wait until thousands that do not have been evicted.</summary>
-    public void AdmitNext()
-    {
-        if (_waitingCount == 0)
-        {
-            return;
-        }
-
-        lock (_lock)
-        {
-            if (_admitted is null && (_admitsOldest ? _waiting.First : FindLikeliestReader()) is { } next && HasRoomFor(next.Value.Account))
-            {
-                (_admitted, _admitsOldest) = (next.Value.Account, !_admitsOldest);
-                EndWait(next);
-            }
-        }
-    }
-
-    private bool HasRoomFor(BufferAccount account) =>
+    private bool HasRoomForReply(BufferAccount account) =>
         !IsReclaimDue && Volatile.Read(ref _outputBytes) - account.OutputBytes - ExemptBytes <= OutputBytesMax;
-
-    /// <summary>The newest among those with the most round trips.</summary>
-    private LinkedListNode<(BufferAccount Account, TaskCompletionSource Turn)>? FindLikeliestReader()
-    {
-        var best = _waiting.Last;
-        for (var node = best; node is not null; node = node.Previous)
-        {
-            best = node.Value.Account.RoundTrips > best!.Value.Account.RoundTrips ? node : best;
-        }
-
-        return best;
-    }
-
-    private void EndWait(LinkedListNode<(BufferAccount Account, TaskCompletionSource Turn)> node)
-    {
-        _waiting.Remove(node);
-        _waitingCount = _waiting.Count;
-        node.Value.Turn.SetResult();
-    }
 }

@@ -1,4 +1,3 @@
-using System.Numerics;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Commands;
 using Microsoft.Extensions.Logging;
@@ -20,7 +19,6 @@ internal sealed class ClientMemory(ClientRegistry clients, IEnumerable<Session> 
     private const int ToleranceDivisor = 64;
 
     private const int PartBytesMin = 2048;
-    private const int PartsPerSend = 4;
 
     // These fit into the heap's reserve, so that a full node can still be administered.
     private const int ConnectionsAlwaysAccepted = 64;
@@ -56,16 +54,6 @@ internal sealed class ClientMemory(ClientRegistry clients, IEnumerable<Session> 
         }
 
         return bytes;
-    }
-
-    /// <summary>How much of a client's output goes into its connection at once. That cannot be spilled if the client stalls, so it is
-    /// less while memory is short. Pooled buffers come in powers of two.</summary>
-    public int SendBytesOf(Session session, long bytes)
-    {
-        int count = (int)Math.Min(bytes, Limits.ReplyPartBytes);
-        return count > PartsPerSend * PartBytesMin && Budget.MustSpill(session.Buffers)
-            ? Math.Min(count, PartsPerSend << BitOperations.Log2((uint)PartBytes))
-            : count;
     }
 
     /// <summary>Whether the heap has room for state that outlives a command. Small amounts are added up before it is checked.
@@ -119,8 +107,10 @@ internal sealed class ClientMemory(ClientRegistry clients, IEnumerable<Session> 
             Budget.IsReclaimDue = false;
         }
 
-        Budget.AdmitNext();
-        Budget.LargeRequests.Sweep();
+        // While the node itself throttles writes, a further request would only wait in memory.
+        bool isThrottled = sessions.Any(static session => session.Buffers is { AdmittedBytes: > 0, IsThrottled: true });
+        Budget.Requests.Sweep(mayOvercommit: !isThrottled);
+        Budget.Replies.AdmitNext();
     }
 
     /// <summary>Evicts clients until the others are within the limits.</summary>
@@ -181,7 +171,7 @@ internal sealed class ClientMemory(ClientRegistry clients, IEnumerable<Session> 
         {
             EvictDownTo(Budget.Share, overdue.Select(static session => (session, session.Buffers.Bytes)), sparesReaders: true);
         }
-        else if (Budget.WaitingCount > 0)
+        else if (Budget.Replies.Count > 0)
         {
             EvictDownTo(Budget.OutputBytesMax / 2, overdue.Select(static session => (session, session.Buffers.OutputBytes)), sparesReaders: true);
         }
@@ -204,7 +194,7 @@ internal sealed class ClientMemory(ClientRegistry clients, IEnumerable<Session> 
             [.. Evictable().Where(static session => session.Buffers.Bytes + session.Pushes.Bytes > 0).Select(session => (session, StallOf(session)))];
 
         // The more clients compete for the memory, the sooner one that does not use it has to give it up.
-        int competing = Budget.WaitingCount + stalls.Count(static client => client.Stall >= StallMin);
+        int competing = Budget.Replies.Count + stalls.Count(static client => client.Stall >= StallMin);
         TimeSpan patience = TimeSpan.FromSeconds(Limits.UnreadReplySeconds) / Math.Max(1, competing);
         return [.. stalls
             .Select(client => new Holder(client.Session, client.Stall, client.Stall >= patience && client.Stall >= StallMin, Budget.Share))

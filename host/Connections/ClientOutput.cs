@@ -104,11 +104,9 @@ internal sealed class ClientOutput(Session session, PipeWriter pipe)
         lock (_lock)
         {
             _isBroken = true;
-            while (_parts.TryDequeue(out BufferPart? part))
-            {
-                part.Dispose();
-            }
 
+            // The buffers are left to the garbage collector instead of the pool, because an eviction must free memory.
+            _parts.Clear();
             _last = null;
             session.Buffers.SetQueued(0);
         }
@@ -135,7 +133,7 @@ internal sealed class ClientOutput(Session session, PipeWriter pipe)
 
     private ReadOnlySpan<byte> SendPart(ReadOnlySpan<byte> bytes, bool mayGoOn)
     {
-        int count = session.Clients.Memory.SendBytesOf(session, bytes.Length);
+        int count = Math.Min(bytes.Length, Limits.ReplyPartBytes);
         pipe.Write(bytes[..count]);
         CountSent(count);
         ValueTask<FlushResult> flush = pipe.FlushAsync();
@@ -173,27 +171,20 @@ internal sealed class ClientOutput(Session session, PipeWriter pipe)
 
             _pushBytes += writer is null ? bytes.Length : 0;
             Count(bytes.Length);
-            BufferBudget budget = session.Clients.Memory.Budget;
-            bool spills = _waitingBytes > Limits.ReplyPartBytes && budget.MustSpill(session.Buffers);
             while (bytes.Length > 0)
             {
-                if (!spills && writer is not null && bytes.Length > Limits.ReplyPartBytes)
+                if (writer is not null && bytes.Length > Limits.ReplyPartBytes)
                 {
-                    Enqueue(new MemoryPart(writer.Capacity, writer.Detach()[^bytes.Length..]));
+                    Enqueue(new BufferPart(writer.Capacity, writer.Detach()[^bytes.Length..]));
                     break;
                 }
 
-                if (_last is not { Room: > 0 })
+                if (_last is not { FreeBytes: > 0 })
                 {
-                    BufferPart? file = spills ? budget.Spill.TryCreatePart(_waitingBytes) : null;
-                    spills = file is not null;
-                    Enqueue(file ?? new MemoryPart((int)Math.Min(Limits.ReplyPartBytes, _waitingBytes)));
+                    Enqueue(new BufferPart((int)Math.Min(Limits.ReplyPartBytes, _waitingBytes)));
                 }
 
-                (int held, int added) = (_last.Capacity, _last.Add(bytes));
-                Hold(_last.Capacity - held);
-                spills &= added > 0;
-                bytes = bytes[added..];
+                bytes = bytes[_last.Add(bytes)..];
             }
 
             return true;
@@ -264,12 +255,12 @@ internal sealed class ClientOutput(Session session, PipeWriter pipe)
                 return false;
             }
 
-            int bytes = first.MoveTo(pipe, session.Clients.Memory.SendBytesOf(session, _waitingBytes));
+            int bytes = first.MoveTo(pipe, Limits.ReplyPartBytes);
             Hold(HeldByConnection(bytes) - HeldByConnection(_partBytes) - (first.IsTaken ? first.Capacity : 0));
             CountSent(_partBytes = bytes);
             if (first.IsTaken)
             {
-                _parts.Dequeue().Dispose();
+                _parts.Dequeue().Recycle();
                 _last = _parts.Count == 0 ? null : _last;
             }
 

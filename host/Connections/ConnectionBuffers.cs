@@ -6,15 +6,18 @@ using Marekvs.Host.Resp;
 
 namespace Marekvs.Host.Connections;
 
-/// <summary>Keeps the buffers of a <see cref="ConnectionLoop"/> within the <see cref="BufferBudget"/>: reports, queues and spills them.</summary>
+/// <summary>Keeps the buffers of a <see cref="ConnectionLoop"/> within the <see cref="BufferBudget"/>.</summary>
 internal sealed class ConnectionBuffers(Session session, RespReader reader, ReceivedInput input)
 {
     /// <summary>So much is always received behind a blocked command, so that a client that leaves is noticed.</summary>
     private const int QueuedBytesFree = 4096;
 
-    public bool IsInLargeRequest => reader is { IsInCommand: true, BufferBytes: >= LargeRequestQueue.BytesMin };
+    /// <summary>A request that has a smaller buffer so far never waits.</summary>
+    private const int LargeRequestBytesMin = 32 * 1024;
 
-    /// <summary>Whether the current request has a place in the <see cref="LargeRequestQueue"/>.</summary>
+    public bool IsInLargeRequest => reader is { IsInCommand: true, BufferBytes: >= LargeRequestBytesMin };
+
+    /// <summary>Whether the current request has entered <see cref="BufferBudget.Requests"/>.</summary>
     public bool IsRequestQueued { get; private set; }
 
     /// <summary>Whether more than a few commands wait behind the current one.</summary>
@@ -25,57 +28,54 @@ internal sealed class ConnectionBuffers(Session session, RespReader reader, Rece
 
     private BufferBudget Budget => session.Clients.Memory.Budget;
 
-    /// <summary>A spilled request needs no turn until it is whole, so its sender delays nobody.</summary>
-    public bool TrySpillRequest()
-    {
-        bool isDue = reader.SpilledBytes > 0 || Budget.MustSpillRequest(session.Buffers);
-        if (!isDue || !reader.TrySpill(() => new InputSpillQueue(Budget.Spill)))
-        {
-            return false;
-        }
-
-        Count(unfinished: Step.Next);
-        LeaveRequestQueue();
-        return true;
-    }
-
     /// <summary>Waits until a large request may take its memory.</summary>
     /// <returns>False if the client was killed meanwhile.</returns>
-    public async ValueTask<bool> QueueRequestAsync(bool isSpilled)
+    public async ValueTask<bool> QueueRequestAsync()
     {
-        if (IsRequestQueued || (!isSpilled && !Budget.IsInputFullFor(session.Buffers)))
+        if (IsRequestQueued || !Budget.IsInputFullFor(session.Buffers))
         {
             return true;
         }
 
         (IsRequestQueued, session.Buffers.IsInputStuck) = (true, false);
-        Task turn = Budget.LargeRequests.Enter(session.Buffers);
-        if (!session.IsKilled && !session.IsClosing)
-        {
-            await turn;
-        }
-
+        await WaitForTurnAsync(Budget.Requests);
         (session.LastInteraction, session.Buffers.IsInputStuck) = (session.Clients.Time.GetTimestamp(), true);
         return !session.IsKilled;
     }
 
-    /// <summary>Ends the turn of a queued request that has been dispatched.</summary>
-    public void NoteRequestReceived(bool keepsPlace)
+    /// <summary>Waits until other clients have read their replies or have been evicted. Nothing is received meanwhile.
+    /// </summary>
+    /// <returns>False if the client is being closed.</returns>
+    public async ValueTask<bool> QueueReplyAsync()
     {
-        Budget.LargeRequests.NoteReceived(session.Buffers, reader.BufferBytes + session.Transaction.MemoryBytes);
-        if (!keepsPlace)
-        {
-            LeaveRequestQueue();
-        }
+        session.BeginWait(SessionWait.Memory);
+        await WaitForTurnAsync(Budget.Replies);
+        session.EndWait();
+        session.Tally.Start(session.Clients.Time.GetTimestamp());
+        return !session.IsKilled && !session.IsClosing;
     }
 
-    /// <summary>Ends a read of the pipe while commands wait in it, and spills those if memory is short.</summary>
+    /// <summary>Ends the turn of a queued request that has been dispatched.</summary>
+    /// <param name="staysAdmitted">Whether its command has not ended, and its buffer still delays others.</param>
+    public void NoteRequestReceived(bool staysAdmitted)
+    {
+        if (session.Buffers.AdmittedBytes == 0)
+        {
+            Budget.Requests.NoteProgress();
+        }
+
+        IsRequestQueued = staysAdmitted;
+        session.Buffers.SetAdmitted(staysAdmitted ? reader.BufferBytes : 0);
+        Budget.Requests.EndTurn(session.Buffers);
+    }
+
+    /// <summary>Ends a read of the pipe while commands wait in it.</summary>
     public void ReleaseBeforeReadAhead(PipeReader pipe)
     {
-        long resident = input.ResidentBytes;
-        long released = input.Release(pipe, Budget.MustSpillPipeline(resident) ? Budget.Spill : null);
+        long received = input.Length;
+        long released = input.Release(pipe);
         CountReleased(released);
-        ReportInput(resident - released);
+        ReportInput(received - released);
     }
 
     /// <summary>Closes the connection if too much input waits.</summary>
@@ -117,7 +117,7 @@ internal sealed class ConnectionBuffers(Session session, RespReader reader, Rece
         }
 
         account.SetReply(grown + session.Ticket.StreamBytes);
-        ReportInput(input.ResidentBytes);
+        ReportInput(input.Length);
         account.IsInputStuck = reader.IsInCommand || (session.Wait == SessionWait.Keys && HasQueuedInput);
         account.HasReclaimed &= unfinished != Step.Next;
         memory.NoteGrowth(before, account.Bytes);
@@ -125,7 +125,7 @@ internal sealed class ConnectionBuffers(Session session, RespReader reader, Rece
         // A deferred read keeps its turn while its data is loaded.
         if (unfinished != Step.Parked)
         {
-            memory.Budget.EndTurn(account);
+            memory.Budget.Replies.EndTurn(account);
         }
     }
 
@@ -144,14 +144,12 @@ internal sealed class ConnectionBuffers(Session session, RespReader reader, Rece
         }
     }
 
-    private void ReportInput(long pipeBytes) => session.Buffers.SetInput(pipeBytes + reader.BufferBytes, input.SpilledBytes + reader.SpilledBytes);
+    private void ReportInput(long pipeBytes) => session.Buffers.SetInput(pipeBytes + reader.BufferBytes);
 
-    private void LeaveRequestQueue()
+    /// <summary>A client that was closed before it entered the queue has missed the cancellation.</summary>
+    private Task WaitForTurnAsync(AdmissionQueue queue)
     {
-        if (IsRequestQueued)
-        {
-            IsRequestQueued = false;
-            Budget.LargeRequests.Leave(session.Buffers);
-        }
+        Task turn = queue.WaitAsync(session.Buffers);
+        return session.IsKilled || session.IsClosing ? Task.CompletedTask : turn;
     }
 }

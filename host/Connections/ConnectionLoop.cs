@@ -39,7 +39,7 @@ internal sealed class ConnectionLoop
     // The last pipeline took a glance. If the next does too, its keys are fetched while the owners are at work.
     private bool _hasGlanced;
 
-    // Next: none. Parked, Away, Held, Deferred or Spilled: the reader's last command has not ended.
+    // Next: none. Parked, Away, Held or Deferred: the reader's last command has not ended.
     private Step _unfinished = Step.Next;
 
     /// <summary>Creates the loop of a session.</summary>
@@ -107,7 +107,7 @@ internal sealed class ConnectionLoop
                 }
             }
             while (next == Step.Next &&
-                (!_buffers.IsInLargeRequest || (_isTrusted && _buffers.TrySpillRequest()) || await _turn.Watch(_buffers.QueueRequestAsync(isSpilled: false))));
+                (!_buffers.IsInLargeRequest || await _turn.Watch(_buffers.QueueRequestAsync())));
         }
         catch (Exception e) when (OutOfMemoryGuard.Matches(e))
         {
@@ -132,7 +132,6 @@ internal sealed class ConnectionLoop
             _session.Transaction.End();
             _session.Buffers.Close();
             _reader.Close();
-            _input.EndSpill();
         }
 
         if (_session.IsEvicted && _output.IsIdle)
@@ -149,7 +148,7 @@ internal sealed class ConnectionLoop
         _session.Ticket.ForgetGlances();
         _session.Buffers.IsInputStuck = false;
         _foreseen = 0;
-        _session.Traffic.CountRead(_input.ResidentBytes);
+        _session.Traffic.CountRead(_input.Length);
         int before = _session.QueryBytes;
         _session.QueryBytes = (int)Math.Min(_input.Length + _reader.HeldBytes, int.MaxValue);
         if (_session.QueryBytes > Limits.ReplyPartBytes)
@@ -176,7 +175,7 @@ internal sealed class ConnectionLoop
     {
         long now = _session.Clients.Time.GetTimestamp();
         _turn.Resume(now);
-        if (_unfinished is Step.Next or Step.Spilled)
+        if (_unfinished == Step.Next)
         {
             // The client's pace is not the next command's time.
             _session.Tally.Start(now);
@@ -253,8 +252,6 @@ internal sealed class ConnectionLoop
             {
                 Step.Parked => _dispatcher.Resume(_session, _reader.Args(span)),
                 Step.Away => _dispatcher.Return(_session, _reader.Args(span)),
-                Step.Spilled when _reader.SpilledBytes > 0 => DispatchSpilled(span),
-                Step.Spilled => _dispatcher.ReleaseSpilled(_session, _reader.Args(span)),
                 _ => _dispatcher.Release(_session, _reader.Args(span)),
             };
             _unfinished = Step.Next;
@@ -281,7 +278,7 @@ internal sealed class ConnectionLoop
             step = RunSegment(_input.Segment.Span);
         }
 
-        if (step is Step.Parked or Step.Away or Step.Held or Step.Deferred or Step.Spilled)
+        if (step is Step.Parked or Step.Away or Step.Held or Step.Deferred)
         {
             _unfinished = step;
         }
@@ -326,19 +323,12 @@ internal sealed class ConnectionLoop
             }
             else if (status != ReadStatus.NeedMore)
             {
-                step = status == ReadStatus.Spilled ? Step.Spilled : Refuse(status);
+                step = Refuse(status);
             }
         }
 
         _input.Offset = offset;
         return step;
-    }
-
-    private Step DispatchSpilled(ReadOnlySpan<byte> span)
-    {
-        bool isLoaded = _reader.TryLoad();
-        _buffers.Count(_unfinished);
-        return isLoaded ? _dispatcher.Dispatch(_session, _reader.Args(span), span[_input.Offset..]) : _dispatcher.RejectUnread(_session);
     }
 
     private void EndBurst()
@@ -385,8 +375,7 @@ internal sealed class ConnectionLoop
         Step.Parked => WaitForDiskAsync(),
         Step.Away => WaitForNodeAsync(),
         Step.Held => WaitWatchingAsync(SessionWait.Pause),
-        Step.Deferred => WaitForMemoryAsync(),
-        Step.Spilled => _buffers.QueueRequestAsync(isSpilled: true),
+        Step.Deferred => _buffers.QueueReplyAsync(),
         _ => ValueTask.FromResult(true),
     };
 
@@ -420,23 +409,8 @@ internal sealed class ConnectionLoop
     {
         if (_buffers.IsRequestQueued)
         {
-            _buffers.NoteRequestReceived(keepsPlace: step == Step.Held || EndsSoon(step));
+            _buffers.NoteRequestReceived(staysAdmitted: step == Step.Held || EndsSoon(step));
         }
-    }
-
-    /// <summary>Waits until other clients have read their replies or have been evicted. Nothing is received meanwhile.</summary>
-    private async ValueTask<bool> WaitForMemoryAsync()
-    {
-        _session.BeginWait(SessionWait.Memory);
-        Task turn = _session.Clients.Memory.Budget.WaitForTurn(_session.Buffers);
-        if (!_session.IsKilled && !_session.IsClosing)
-        {
-            await turn;
-        }
-
-        _session.EndWait();
-        _session.Tally.Start(_session.Clients.Time.GetTimestamp());
-        return !_session.IsKilled && !_session.IsClosing;
     }
 
     /// <summary>Waits for keys or for the end of a pause, while the socket is read so that a client that leaves is
@@ -549,11 +523,9 @@ internal sealed class ConnectionLoop
             return isSafe && !_session.IsKilled;
         }
 
-        SendPushes();
+        _session.Pushes.Drain(_output, static (bytes, output) => output.Send(bytes));
         return _output.IsOpen && KeepsHardLimit();
     }
-
-    private void SendPushes() => _session.Pushes.Drain(_output, static (bytes, output) => output.Send(bytes));
 
     /// <summary>Waits until what the connection wrote is on disk. When the disk refuses, an error goes out instead of
     /// all replies that waited, and the connection ends: nobody can say what of the commands will last.</summary>
@@ -629,12 +601,6 @@ internal sealed class ConnectionLoop
         taken.GetAwaiter().UnsafeOnCompleted(_session.Wake);
         while (!taken.IsCompleted)
         {
-            if (_session.Writer.Length == 0 && !_session.Ticket.IsStreaming)
-            {
-                // In the output they can be spilled.
-                SendPushes();
-            }
-
             _buffers.Count(_unfinished);
             _session.IsHeldBack = !_input.HasEnded &&
                 !(_isTrusted && _input.Length < Limits.CommandBytesAheadMax && memory.MayReadAhead(_session) && _buffers.HasRoomForInput);

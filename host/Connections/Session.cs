@@ -370,7 +370,7 @@ internal sealed class Session : IRoutedSession, IClientSession, IThreadPoolWorkI
     public void CloseWhenIdle()
     {
         _isClosing = true;
-        Clients.Memory.Budget.CancelWait(Buffers);
+        Buffers.CancelWait();
         Wake();
     }
 
@@ -409,7 +409,7 @@ internal sealed class Session : IRoutedSession, IClientSession, IThreadPoolWorkI
         Interlocked.Or(ref _flags, (int)SessionFlags.Killed);
         Ticket.Revoke();
         Pushes.Close();
-        Clients.Memory.Budget.CancelWait(Buffers);
+        Buffers.CancelWait();
         Wake();
     }
 

@@ -1,36 +1,26 @@
 using System.Runtime.CompilerServices;
+using System.Text;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Records;
-using Marekvs.Abstractions.Resp;
 using Marekvs.Host.Commands;
 using Marekvs.Storage.Engine;
 
 namespace Marekvs.Host.Connections;
 
 /// <summary>What a session has queued between MULTI and EXEC, and the keys it watches.</summary>
-/// <remarks>Open transactions cannot wait for each other, since only their clients can end them. So while others hold much memory,
-/// further commands are spilled, and EXEC loads them in its turn.</remarks>
 internal sealed class SessionTransaction(Session session)
 {
-    // A transaction up to this size is queued whatever the state of the heap.
+    // A transaction up to this size is queued whatever the state of the heap, and touches no shared state.
     private const int UncheckedBytes = 16 * 1024;
 
     private readonly List<CommandEntry> _entries = [];
-    private SpilledCommands? _spilled;
-    private long _residentBytes;
     private int? _database;
 
-    /// <summary>An estimate of the memory that the commands and watches take once all are loaded.</summary>
+    /// <summary>An estimate of the memory that the commands and watches take.</summary>
     public long MemoryBytes { get; private set; }
 
-    /// <summary>The size of the arguments of all queued commands.</summary>
-    public long ArgumentBytes { get; private set; }
-
-    /// <summary>Whether EXEC needs <see cref="TryLoad"/> first.</summary>
-    public bool IsSpilled => _spilled is not null && !HasFailed;
-
-    /// <summary>The commands that are in memory, and the watched keys.</summary>
+    /// <summary>The queued commands and the watched keys.</summary>
     public Transaction Commands { get; } = new();
 
     /// <summary>Whether a command could not be queued, so that EXEC must refuse.</summary>
@@ -49,11 +39,6 @@ internal sealed class SessionTransaction(Session session)
     /// <summary>The queued commands.</summary>
     public IReadOnlyList<CommandEntry> Entries => _entries;
 
-    private BufferBudget Budget => session.Clients.Memory.Budget;
-
-    // Small transactions touch no shared state.
-    private long CountedBytes => Math.Max(0, _residentBytes - UncheckedBytes);
-
     /// <summary>Begins to queue.</summary>
     public void Begin() => session.Flags |= SessionFlags.Queues;
 
@@ -69,31 +54,18 @@ internal sealed class SessionTransaction(Session session)
             return default;
         }
 
-        bool isTooLarge = ArgumentBytes > Limits.QueuedBytesMax;
-        if (!isTooLarge && MemoryBytes <= Budget.Room.Capacity && TryAdd(entry, args))
+        long bytes = Commands.Bytes + ClientMemory.SizeOf(args, overhead: 0);
+        bool isTooLarge = bytes > Limits.EntryBytesMax;
+        if (!isTooLarge && TryAdd(entry, args))
         {
             return default;
         }
 
+        string size = $"{Commands.Count + 1} commands with {bytes} bytes";
         Release();
-        return isTooLarge ? "ERR the transaction is too large"u8 : RespErrors.OutOfMemory;
-    }
-
-    /// <summary>Loads the spilled commands.</summary>
-    /// <returns>False if they do not fit. The transaction has to be discarded then.</returns>
-    public bool TryLoad()
-    {
-        using SpilledCommands spilled = _spilled!;
-        _spilled = null;
-        try
-        {
-            spilled.Read(args => Keep(_entries[Commands.Count], args, CostOf(args)));
-            return true;
-        }
-        catch (OutOfMemoryException)
-        {
-            return false;
-        }
+        return Encoding.ASCII.GetBytes(isTooLarge
+            ? $"ERR the transaction is too large: {size}, and the limit is {Limits.EntryBytesMax} bytes; split it"
+            : $"OOM no memory to queue the transaction: {size}; split it, retry later or raise memory.limit");
     }
 
     /// <summary>Begins to run what is queued: from now on commands are not queued.</summary>
@@ -119,22 +91,22 @@ internal sealed class SessionTransaction(Session session)
         session.Flags &= ~(SessionFlags.Queues | SessionFlags.RunsTransaction);
     }
 
-    private static long CostOf(CommandArgs args) => Limits.ClientEntryBytes + ClientMemory.SizeOf(args, Unsafe.SizeOf<ArgumentRange>());
-
     private bool TryAdd(CommandEntry entry, CommandArgs args)
     {
-        long cost = CostOf(args);
+        ClientMemory memory = session.Clients.Memory;
+        long cost = Limits.ClientEntryBytes + ClientMemory.SizeOf(args, Unsafe.SizeOf<ArgumentRange>());
+        if (MemoryBytes + cost > UncheckedBytes)
+        {
+            session.Buffers.SetTransaction(MemoryBytes + cost);
+            if (!memory.Budget.HasRoomForTransaction || !memory.TryReserve(cost))
+            {
+                return false;
+            }
+        }
+
         try
         {
-            if (_spilled is not null || (_residentBytes + cost > UncheckedBytes && Budget.MustSpillTransaction(CountedBytes)))
-            {
-                (_spilled ??= Budget.SpillCommands()).Add(args);
-            }
-            else
-            {
-                Keep(entry, args, cost);
-            }
-
+            Commands.Add(entry.Spec, args);
             _entries.Add(entry);
         }
         catch (OutOfMemoryException)
@@ -142,30 +114,8 @@ internal sealed class SessionTransaction(Session session)
             return false;
         }
 
-        ArgumentBytes += ClientMemory.SizeOf(args, overhead: 0);
         Grow(cost);
         return true;
-    }
-
-    private void Keep(CommandEntry entry, CommandArgs args, long cost)
-    {
-        if (MemoryBytes + cost > UncheckedBytes && !session.Clients.Memory.TryReserve(cost))
-        {
-            throw new InsufficientMemoryException("The heap has no room for a queued command.");
-        }
-
-        Commands.Add(entry.Spec, args);
-        SetResident(_residentBytes + cost);
-    }
-
-    private void SetResident(long bytes)
-    {
-        long before = CountedBytes;
-        _residentBytes = bytes;
-        if (CountedBytes != before)
-        {
-            Budget.CountTransactions(CountedBytes - before);
-        }
     }
 
     private void Grow(long bytes) => session.Clients.Memory.NoteGrowth(MemoryBytes, MemoryBytes += bytes);
@@ -174,8 +124,7 @@ internal sealed class SessionTransaction(Session session)
     {
         Commands.Unwatch();
         Commands.Clear();
-        _spilled?.Dispose();
-        SetResident(0);
+        session.Buffers.SetTransaction(0);
         _entries.Clear();
         if (MemoryBytes >= HeapRoom.AskFrom)
         {
@@ -183,6 +132,6 @@ internal sealed class SessionTransaction(Session session)
             session.Clients.Memory.Room.NoteGarbage();
         }
 
-        (_spilled, MemoryBytes, ArgumentBytes) = (null, 0, 0);
+        MemoryBytes = 0;
     }
 }

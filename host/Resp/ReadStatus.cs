@@ -12,9 +12,6 @@ internal enum ReadStatus
     /// <summary>A whole command, which there was no memory to keep: refuse it and read on.</summary>
     Dropped,
 
-    /// <summary>A whole command, partly on disk: <see cref="RespReader.TryLoad"/> comes before its use.</summary>
-    Spilled,
-
     /// <summary>The client does not speak the protocol: answer <see cref="RespReader.Error"/> and close.</summary>
     ProtocolError,
 

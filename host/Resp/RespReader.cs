@@ -36,9 +36,6 @@ internal sealed class RespReader
     private State _state;
     private byte[] _held = [];
     private int _heldLength;
-
-    // The collected bytes that come before the held ones.
-    private ISpillQueue? _spilled;
     private int _lineStart;
     private bool _isHeld;
     private bool _isDropped;
@@ -70,10 +67,7 @@ internal sealed class RespReader
     public ReadOnlySpan<byte> Error => _error;
 
     /// <summary>Bytes collected of a command that is not whole yet.</summary>
-    public int HeldBytes => SpilledBytes + _heldLength;
-
-    /// <summary>How many of them are on disk.</summary>
-    public int SpilledBytes => (int)(_spilled?.Length ?? 0);
+    public int HeldBytes => _heldLength;
 
     /// <summary>The memory that it holds for the current command.</summary>
     public long BufferBytes => _held.Length + ((long)_ranges.GrownCapacity * RangeBytes);
@@ -185,43 +179,6 @@ internal sealed class RespReader
         }
 
         _isHeld = true;
-    }
-
-    /// <summary>Moves the arguments collected so far to disk.</summary>
-    /// <returns>False if some of them stay in memory.</returns>
-    public bool TrySpill(Func<ISpillQueue> createQueue)
-    {
-        if (_state is not (State.Body or State.LengthLine))
-        {
-            return false;
-        }
-
-        int length = _state == State.Body ? _heldLength : _lineStart;
-        int count = (_spilled ??= createQueue()).Append(_held.AsSpan(0, length));
-        if (count > 0)
-        {
-            _held.AsSpan(count.._heldLength).CopyTo(_held);
-            (_heldLength, _lineStart) = (_heldLength - count, length - count);
-            Resize(Math.Max(_heldLength, RentedMin));
-        }
-
-        return count == length;
-    }
-
-    /// <summary>Completes a command after <see cref="ReadStatus.Spilled"/>.</summary>
-    /// <returns>False if there is no memory for it.</returns>
-    public bool TryLoad()
-    {
-        int spilled = SpilledBytes;
-        if (!TryReserve(spilled))
-        {
-            return false;
-        }
-
-        _held.AsSpan(0, _heldLength).CopyTo(_held.AsSpan(spilled));
-        _spilled!.Take(_held.AsSpan(0, spilled));
-        _heldLength += spilled;
-        return true;
     }
 
     /// <summary>Gives back the buffer of a command that was collected, when it has been run.</summary>
@@ -428,7 +385,7 @@ internal sealed class RespReader
         }
 
         _isHeld = true;
-        return SpilledBytes > 0 ? ReadStatus.Spilled : ReadStatus.Command;
+        return ReadStatus.Command;
     }
 
     private ReadStatus? ReadInline(ReadOnlySpan<byte> chunk, ref int position)
@@ -577,8 +534,6 @@ internal sealed class RespReader
     private void GiveBack()
     {
         ReturnRented();
-        _spilled?.Dispose();
-        _spilled = null;
         _heldLength = 0;
         _isHeld = false;
     }

@@ -62,7 +62,6 @@ internal sealed class NodeBlueprint : IAsyncDisposable
         {
             Opening = new KeyspaceOpening(time, Lifetime.StopRequested) { Databases = settings.Get(SettingTable.Databases) },
         };
-        Clients.Memory.Budget.Spill.CreateFile = freeBytes => Data.IsOpen ? Data.Keyspace.TryCreateScratchFile(freeBytes) : null;
         Cluster = new NodeCluster(settings, Clients, time);
         Requests = new PeerRequests(() => Cluster.Current.View, () => Data.Keyspace.JournalPositions.End, time);
         Admission = new ClientAdmission(Clients, Data, Cluster, Lifetime, Extensions);

@@ -66,7 +66,7 @@ public sealed class MemoryPressureTests
     public Task Transaction_LargerThanTheHeap_IsRefused() => RunAsync((_, client) =>
     {
         client.Call("MULTI");
-        Assert.AreEqual(OutOfMemory, ErrorsOf(client, 8000, i => ["SET", $"k{i}", Value]).Single());
+        Assert.StartsWith("OOM", ErrorsOf(client, 8000, i => ["SET", $"k{i}", Value]).Single());
         Assert.StartsWith("EXECABORT", client.Call("EXEC").Text);
         Assert.AreEqual(0, client.Call("DBSIZE").Integer);
     });

@@ -23,6 +23,8 @@ public sealed class BufferBudgetTests : IAsyncDisposable
 
     private BufferBudget Budget => _node.Clients.Memory.Budget;
 
+    private int QueuedRequests => Budget.Requests.Count + (Budget.Requests.Holder is null ? 0 : 1);
+
     [TestInitialize]
     public async Task StartAsync()
     {
@@ -37,7 +39,7 @@ public sealed class BufferBudgetTests : IAsyncDisposable
     public async Task LargeReads_BeyondTheBudget_WaitAndAreAnsweredInOrder()
     {
         MemoryConnection[] clients = await ConnectAsync(Clients, $"PING\r\n{Read}{Read}PING\r\n");
-        await Eventually.HoldsAsync("most wait", () => Budget.WaitingCount >= Clients - 2);
+        await Eventually.HoldsAsync("most wait", () => Budget.Replies.Count >= Clients - 2);
         Assert.IsLessThan(Limit, _node.Clients.Sessions.Sum(static session => session.OutputBytes));
 
         string expected = $"+PONG\r\n{Reply}{Reply}+PONG\r\n";
@@ -52,12 +54,12 @@ public sealed class BufferBudgetTests : IAsyncDisposable
     public async Task LargeRead_BehindStalledClients_IsServedBeforeMostOfThemAreEvicted()
     {
         await ConnectAsync(Clients, Read);
-        await Eventually.HoldsAsync("most wait", () => Budget.WaitingCount == Clients - 2);
+        await Eventually.HoldsAsync("most wait", () => Budget.Replies.Count == Clients - 2);
         MemoryConnection healthy = _node.Connect();
         Assert.AreEqual("+PONG\r\n", await healthy.AskAsync("PING", "+PONG\r\n"));
         await healthy.SendAsync(Read);
         await ConnectAsync(Clients, Read);
-        await Eventually.HoldsAsync("it waits among them", () => Budget.WaitingCount == (2 * Clients) - 1);
+        await Eventually.HoldsAsync("it waits among them", () => Budget.Replies.Count == (2 * Clients) - 1);
 
         _node.Time.Advance(TimeSpan.FromSeconds(1));
 
@@ -70,17 +72,17 @@ public sealed class BufferBudgetTests : IAsyncDisposable
     [DataRow(true, 5)]
     public void QueuedRequests_SkipEverMoreStalledSenders_ButSlowOnesOneByOne(bool doArrive, int skipped)
     {
-        LargeRequestQueue queue = Budget.LargeRequests;
-        BufferAccount[] accounts = [.. Enumerable.Range(0, Clients).Select(_ => new BufferAccount(Budget))];
-        Task[] turns = [.. accounts.Select(queue.Enter)];
-        var resuming = new BufferAccount(Budget);
-        queue.NoteReceived(resuming, 1);
-        queue.Sweep();
+        AdmissionQueue queue = Budget.Requests;
+        Task[] turns = [.. Enumerable.Range(0, Clients).Select(_ => queue.WaitAsync(new BufferAccount(Budget)))];
+        queue.Sweep(mayOvercommit: true);
 
         for (int i = 0; i < 5; i++)
         {
-            queue.Sweep();
-            queue.NoteReceived(doArrive ? accounts[i] : resuming, 1);
+            queue.Sweep(mayOvercommit: true);
+            if (doArrive)
+            {
+                queue.NoteProgress();
+            }
         }
 
         Assert.AreEqual(skipped + 1, turns.Count(static turn => turn.IsCompleted));
@@ -91,23 +93,25 @@ public sealed class BufferBudgetTests : IAsyncDisposable
     [DataRow(true, 3)]
     public void QueuedRequests_BehindSlowCommands_FillAWindow_AndThenContinueOneByOne(bool isThrottled, int expected)
     {
-        var queue = new LargeRequestQueue(static () => 250);
-        BufferAccount[] accounts = [.. Enumerable.Range(0, Clients).Select(_ => new BufferAccount(Budget) { IsThrottled = isThrottled })];
-        Task[] turns = [.. accounts.Select(queue.Enter)];
+        const int RequestBytes = Limit / 40;
+        AdmissionQueue queue = Budget.Requests;
+        BufferAccount[] accounts = [.. Enumerable.Range(0, Clients).Select(_ => new BufferAccount(Budget))];
+        Task[] turns = [.. accounts.Select(queue.WaitAsync)];
 
         int running = 0;
         for (int sweep = 0; sweep < 11; sweep++)
         {
             while (turns[running].IsCompleted)
             {
-                queue.NoteReceived(accounts[running++], 100);
+                accounts[running].SetAdmitted(RequestBytes);
+                queue.EndTurn(accounts[running++]);
             }
 
-            queue.Sweep();
+            queue.Sweep(mayOvercommit: !isThrottled);
         }
 
         Assert.AreEqual(expected, running);
-        Array.ForEach(accounts[..running], queue.Leave);
+        Array.ForEach(accounts[..running], static account => account.Close());
         Assert.IsTrue(turns[running].IsCompleted);
     }
 
@@ -140,14 +144,14 @@ public sealed class BufferBudgetTests : IAsyncDisposable
     public async Task WaitingRead_OfAClientThatIsClosed_EndsAndFreesItsPlace(bool isKilled)
     {
         MemoryConnection[] clients = await ConnectAsync(3, Read);
-        await Eventually.HoldsAsync("one waits", () => Budget.WaitingCount == 1);
+        await Eventually.HoldsAsync("one waits", () => Budget.Replies.Count == 1);
         int index = _node.Clients.Sessions.ToList().FindIndex(static session => session.Wait == SessionWait.Memory);
         Session waiting = _node.Clients.Sessions[index];
 
         (isKilled ? (Action)waiting.Kill : waiting.CloseWhenIdle)();
 
         await _node.EndOf(clients[index]);
-        Assert.AreEqual((0, 0), (Budget.WaitingCount, waiting.Buffers.Bytes));
+        Assert.AreEqual((0, 0), (Budget.Replies.Count, waiting.Buffers.Bytes));
     }
 
     [TestMethod]
@@ -176,8 +180,8 @@ public sealed class BufferBudgetTests : IAsyncDisposable
         await Eventually.HoldsAsync("they are counted, or dropped", () => Budget.Bytes is > Limit + (Limit / 4) and < Limit * 7 / 4);
         await Eventually.HoldsAsync("none waits for its turn any more", () =>
         {
-            Budget.LargeRequests.Sweep();
-            return _node.Clients.Sessions.Count(static session => session.Buffers.IsInputStuck) == Clients && Budget.LargeRequests.Count == 0;
+            Budget.Requests.Sweep(mayOvercommit: true);
+            return _node.Clients.Sessions.Count(static session => session.Buffers.IsInputStuck) == Clients && QueuedRequests == 0;
         });
         Session active = _node.Clients.Sessions[0];
         _node.Time.Advance(TimeSpan.FromMilliseconds(500));
@@ -211,7 +215,7 @@ public sealed class BufferBudgetTests : IAsyncDisposable
         _used = HeapBytes * 7L / 8;
         MemoryConnection healthy = _node.Connect();
         await healthy.SendAsync(Read);
-        await Eventually.HoldsAsync("it waits", () => Budget.WaitingCount == 1);
+        await Eventually.HoldsAsync("it waits", () => Budget.Replies.Count == 1);
 
         _node.Time.Advance(TimeSpan.FromSeconds(1));
 
@@ -286,16 +290,16 @@ public sealed class BufferBudgetTests : IAsyncDisposable
         }
 
         await Task.WhenAll(sent);
-        await Eventually.HoldsAsync("nothing is left in the budget", () => Budget.Bytes == 0 && Budget.LargeRequests.Count == 0);
+        await Eventually.HoldsAsync("nothing is left in the budget", () => Budget.Bytes == 0 && QueuedRequests == 0);
     }
 
     [TestMethod]
     public async Task LargeRequest_BehindStalledOnes_WaitsForAFewSweeps()
     {
         await BeginLargeRequestsAsync();
-        int stalled = Budget.LargeRequests.Count;
+        int stalled = QueuedRequests;
         MemoryConnection healthy = (await ConnectAsync(1, Write[..FirstPartBytes]))[0];
-        await Eventually.HoldsAsync("it waits", () => Budget.LargeRequests.Count > stalled);
+        await Eventually.HoldsAsync("it waits", () => QueuedRequests > stalled);
         Task sent = healthy.SendAsync(Write[FirstPartBytes..]);
         Assert.AreEqual("+PONG\r\n", await _node.ConverseAsync("PING\r\n"));
 
@@ -308,6 +312,82 @@ public sealed class BufferBudgetTests : IAsyncDisposable
         await sent;
     }
 
+    [TestMethod]
+    public async Task LargeWrites_DuringAPause_StayWithinTheBudget_AndRunAfterIt()
+    {
+        await _node.ConverseAsync("CLIENT PAUSE 100000 WRITE\r\n");
+        List<MemoryConnection> clients = [];
+        List<Task> sent = [];
+        while (clients.Count < 10)
+        {
+            clients.AddRange(await ConnectAsync(1, Write[..FirstPartBytes]));
+            await Eventually.HoldsAsync("its first part is counted", () =>
+                _node.Clients.Sessions[^1].Buffers.InputBytes > 0);
+            sent.Add(clients[^1].SendAsync(Write[FirstPartBytes..]));
+            await Eventually.HoldsAsync("it waits", () => clients.Count ==
+                _node.Clients.Sessions.Count(static session => session.Wait == SessionWait.Pause) + QueuedRequests);
+        }
+
+        for (int sweep = 0; sweep < 5; sweep++)
+        {
+            _node.Clients.Memory.Sweep();
+        }
+
+        Assert.AreEqual(clients.Count - 2, Budget.Requests.Count);
+        await _node.ConverseAsync("CLIENT UNPAUSE\r\n");
+        await Task.WhenAll(sent);
+        foreach (MemoryConnection client in clients)
+        {
+            Assert.AreEqual(":0\r\n", await client.ReceiveUntilAsync("\r\n"));
+        }
+    }
+
+    [TestMethod]
+    public async Task OneTransaction_MayExceedTheBudget()
+    {
+        string replies = await _node.ConverseAsync($"MULTI\r\n{string.Concat(Enumerable.Repeat(Write, 6))}EXEC\r\n");
+
+        Assert.EndsWith("*6\r\n:0\r\n:0\r\n:0\r\n:0\r\n:0\r\n:0\r\n", replies);
+    }
+
+    [TestMethod]
+    [DataRow("EXEC")]
+    [DataRow("DISCARD")]
+    [DataRow("RESET")]
+    [DataRow("QUIT")]
+    public async Task LargeTransaction_WhileOpenOnesFillTheBudget_IsRefusedAndChangesNothing(string end)
+    {
+        string large = $"MULTI\r\nBAG.PUT other a v\r\n{Write}EXEC\r\nBAG.COUNT other\r\n";
+        MemoryConnection[] open = await ConnectAsync((int)(Limit / Budget.Share), "MULTI\r\n");
+        foreach (MemoryConnection client in open)
+        {
+            await client.SendAsync(Write);
+            Assert.AreEqual("+OK\r\n+QUEUED\r\n", await client.ReceiveUntilAsync("QUEUED\r\n"));
+        }
+
+        Assert.MatchesRegex(
+            @"QUEUED\r\n-OOM no memory to queue the transaction: 2 commands [^\r]*\r\n-EXECABORT [^\r]*\r\n:0\r\n$",
+            await _node.ConverseAsync(large));
+        Assert.EndsWith("*1\r\n+PONG\r\n", await _node.ConverseAsync("MULTI\r\nPING\r\nEXEC\r\n"));
+
+        await open[0].SendAsync($"{end}\r\n");
+        await (end == "QUIT" ? _node.EndOf(open[0]) : open[0].ReceiveUntilAsync("\r\n"));
+
+        Assert.EndsWith("*2\r\n:1\r\n:0\r\n:1\r\n", await _node.ConverseAsync(large));
+    }
+
+    [TestMethod]
+    public async Task LargeTransaction_OnAFullHeap_IsRefusedAndChangesNothing()
+    {
+        _used = HeapBytes * 7L / 8;
+        string writes = string.Concat(Enumerable.Repeat("BAG.PUT other a v\r\n", 2000));
+
+        string replies = await _node.ConverseAsync($"MULTI\r\n{writes}EXEC\r\nBAG.COUNT other\r\n");
+
+        Assert.Contains("+QUEUED\r\n-OOM no memory to queue the transaction", replies);
+        Assert.EndsWith("-EXECABORT Transaction discarded because of previous errors.\r\n:0\r\n", replies);
+    }
+
     /// <summary>The first eight fill the input's part of the budget.</summary>
     private async Task<MemoryConnection[]> BeginLargeRequestsAsync()
     {
@@ -316,7 +396,7 @@ public sealed class BufferBudgetTests : IAsyncDisposable
         {
             clients.AddRange(await ConnectAsync(1, Write[..FirstPartBytes]));
             await Eventually.HoldsAsync(
-                "its first part is counted", () => Budget.Bytes >= clients.Count * FirstPartBytes && Budget.LargeRequests.Count >= clients.Count - 8);
+                "its first part is counted", () => Budget.Bytes >= clients.Count * FirstPartBytes && QueuedRequests >= clients.Count - 8);
         }
 
         return [.. clients];
