@@ -43,9 +43,9 @@ run_cluster() {
 }
 
 # The tests of commands with a checkpoint before each command, and the crash tests on sharded nodes. The first variant leaves out bulk
-# tests, one that counts allocations, and one that keeps a shard locked, which a checkpoint would wait for.
+# tests, comparisons with Redis, one that counts allocations, and one that keeps a shard locked, which a checkpoint would wait for.
 run_variants() {
-  local name packed_keys='TestCategory!=integration&TestCategory!=long'
+  local name packed_keys='TestCategory!=redis-server&TestCategory!=long'
   for name in Large Often Random Change_OfAMegabyte JsonSetting_OfAScriptThatStillRuns; do
     packed_keys+="&FullyQualifiedName!~$name"
   done

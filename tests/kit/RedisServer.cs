@@ -7,6 +7,9 @@ namespace Marekvs.Testing;
 /// replies with.</summary>
 public sealed class RedisServer : IDisposable
 {
+    /// <summary>The category of the tests of commands that start one. The packed-key variant skips them.</summary>
+    public const string Category = "redis-server";
+
     private static readonly TimeSpan Patience = Eventually.Patience;
     private static readonly Lazy<string> Redis7 = new(FindRedis7);
 

@@ -41,6 +41,7 @@ public sealed class DifferentialTests
 
     [TestMethod]
     [TestCategory(Tier.Integration)]
+    [TestCategory(RedisServer.Category)]
     [DataRow(1, 2)]
     [DataRow(2, 3)]
     [DataRow(3, 2)]

@@ -14,6 +14,7 @@ public sealed class DocumentedSyntaxTests
 
     [TestMethod]
     [TestCategory(Tier.Integration)]
+    [TestCategory(RedisServer.Category)]
     [DataRow(1, 2)]
     [DataRow(2, 3)]
     [DataRow(3, 2)]

@@ -6,6 +6,7 @@ namespace Marekvs.Modules.Tests;
 /// Deadlines lie far ahead or are past, so that no clock matters.</summary>
 [TestClass]
 [TestCategory(Tier.Integration)]
+[TestCategory(RedisServer.Category)]
 public sealed class Redis8DifferentialTests
 {
     private const int Steps = 3000;

@@ -5,6 +5,7 @@ namespace Marekvs.Modules.Tests.Arrays;
 /// <summary>The same random commands here and on Redis 8.8: replies and notifications are the same.</summary>
 [TestClass]
 [TestCategory(Tier.Integration)]
+[TestCategory(RedisServer.Category)]
 public sealed class ArrayDifferentialTests : CommandTests
 {
     private const int Steps = 4_000;

@@ -15,6 +15,7 @@ public sealed class HyperLogLogExchangeTests
 
     [TestMethod]
     [TestCategory(Tier.Integration)]
+    [TestCategory(RedisServer.Category)]
     [DataRow(1, 1)]
     [DataRow(2, 20)]
     [DataRow(3, 300)]

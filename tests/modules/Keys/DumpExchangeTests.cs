@@ -10,6 +10,7 @@ public sealed class DumpExchangeTests
 
     [TestMethod]
     [TestCategory(Tier.Integration)]
+    [TestCategory(RedisServer.Category)]
     [DataRow(1)]
     [DataRow(2)]
     public async Task Dump_AnyValue_RestoresOnTheOtherServer(int seed)

@@ -52,6 +52,7 @@ public sealed class GlobPatternTests
 
     [TestMethod]
     [TestCategory(Tier.Integration)]
+    [TestCategory(RedisServer.Category)]
     public void Keys_RandomPatterns_MatchWhatRedisMatches()
     {
         const string Letters = "abc-]";

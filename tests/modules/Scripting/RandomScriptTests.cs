@@ -7,6 +7,7 @@ namespace Marekvs.Modules.Tests.Scripting;
 /// that are caught and errors that are not, on keys that are named and keys that are not.</summary>
 [TestClass]
 [TestCategory(Tier.Integration)]
+[TestCategory(RedisServer.Category)]
 public sealed class RandomScriptTests
 {
     private const int Scripts = 2_000;

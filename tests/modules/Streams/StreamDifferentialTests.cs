@@ -25,6 +25,7 @@ public sealed partial class StreamDifferentialTests
 
     [TestMethod]
     [TestCategory(Tier.Integration)]
+    [TestCategory(RedisServer.Category)]
     [DataRow(1, 2)]
     [DataRow(2, 3)]
     [DataRow(3, 2)]

@@ -7,6 +7,7 @@ namespace Marekvs.Modules.Tests.Streams;
 /// Redis's tree are taken for equal.</summary>
 [TestClass]
 [TestCategory(Tier.Integration)]
+[TestCategory(RedisServer.Category)]
 public sealed partial class StreamRedis8Tests
 {
     private const string Key = "(s|s|s|s|s|s|s|s|text|none)";

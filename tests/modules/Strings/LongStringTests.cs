@@ -52,6 +52,7 @@ public sealed class LongStringTests
     /// <summary>A crash within a checkpoint leaves a store that is ahead of where the replay begins.</summary>
     [TestMethod]
     [TestCategory(Tier.Integration)]
+    [TestCategory(RedisServer.Category)]
     [DataRow(1, 1 << 30)]
     [DataRow(2, 8 * 1024)]
     public async Task Changes_AtRandomWithCrashes_AnswerAsRedis(int seed, int memoryMax)

@@ -6,6 +6,7 @@ namespace Marekvs.Modules.Tests.VectorSets;
 /// <summary>Random commands here and in Redis 8. Numbers may differ by the rounding of single precision.</summary>
 [TestClass]
 [TestCategory(Tier.Integration)]
+[TestCategory(RedisServer.Category)]
 public sealed class VectorSetDifferentialTests
 {
     private static readonly string[] Documents =

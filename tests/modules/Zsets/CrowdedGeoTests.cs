@@ -8,6 +8,7 @@ public sealed class CrowdedGeoTests : CommandTests
 {
     [TestMethod]
     [TestCategory(Tier.Integration)]
+    [TestCategory(RedisServer.Category)]
     [DataRow(0.0, 0.0, 0.0001)]
     [DataRow(13.4, 52.5, 0.1)]
     [DataRow(180.0, -30.0, 1.0)]
