@@ -14,9 +14,6 @@ public interface ICommandStatistics
 
     /// <summary>The latency distribution of a command, or of all commands for null.</summary>
     ILatencyProfile ReadLatency(string? command);
-
-    /// <summary>The cost of the calls on a slot's keys; null unless <c>diagnostics.slotStats</c> is on.</summary>
-    CallCost? ReadSlotCost(int slot);
 }
 
 /// <summary>The counters of one command.</summary>

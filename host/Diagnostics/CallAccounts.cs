@@ -5,8 +5,8 @@ using Marekvs.Abstractions.Services;
 namespace Marekvs.Host.Diagnostics;
 
 /// <summary>
-/// Books what calls cost: large ones are logged, and while somebody wants to know, each is put down to its keys and
-/// their slots. Otherwise a small call costs one comparison here.
+/// Books what calls cost: large ones are logged, and while somebody wants to know, each is put down to its keys.
+/// Otherwise a small call costs one comparison here.
 /// </summary>
 /// <param name="time">The clock.</param>
 internal sealed class CallAccounts(TimeProvider time) : IKeyCostFeed
@@ -28,9 +28,6 @@ internal sealed class CallAccounts(TimeProvider time) : IKeyCostFeed
 
     /// <summary>Replies of at least this size are logged; negative: none.</summary>
     public long LargeReplyBytes { get; set => Change(ref field, value); } = LargeAtFirst;
-
-    /// <summary>What each slot has cost; null while that is not counted.</summary>
-    public SlotCosts? Slots { get; set => Change(ref field, value); }
 
     /// <summary>Whether a call may have to be booked.</summary>
     public bool IsNoticed(CommandArgs args, int replyBytes) =>
@@ -62,7 +59,6 @@ internal sealed class CallAccounts(TimeProvider time) : IKeyCostFeed
         keys.Clear();
         if (WantsEveryCall && command.Keys.TryFind(args, keys) && keys.Count > 0)
         {
-            Slots?.Add(args, keys, cost);
             foreach (IKeyCostObserver subscriber in _subscribers)
             {
                 subscriber.Add(args, keys, cost);
@@ -99,11 +95,11 @@ internal sealed class CallAccounts(TimeProvider time) : IKeyCostFeed
         }
     }
 
-    private bool WantsEveryCall => Slots is not null || _subscribers.Length > 0;
+    private bool WantsEveryCall => _subscribers.Length > 0;
 
     private static long BoundOf(long setting) => setting < 0 ? long.MaxValue : setting;
 
-    private void Change<T>(ref T setting, T value)
+    private void Change(ref long setting, long value)
     {
         setting = value;
         Reconsider();

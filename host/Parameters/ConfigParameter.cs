@@ -52,6 +52,14 @@ internal sealed record ConfigParameter(string Name, Func<string> Get, ParameterS
             return !isNumber ? "argument couldn't be parsed into an integer" : OutOf(number, least, most);
         });
 
+    /// <summary>A number that the host only stores: plugins read it through <see cref="RuntimeConfig"/>.</summary>
+    public static ConfigParameter Stored(string name, long number, long least, long most) =>
+        Number(name, () => number, value => number = value, least, most);
+
+    /// <summary>The same for a number that has a setting.</summary>
+    public static ConfigParameter Stored(string name, NodeSettings settings, Setting<long> setting, long least = 0) =>
+        Stored(name, settings.Get(setting), least, long.MaxValue) with { Kept = setting };
+
     /// <summary>A size with an optional unit.</summary>
     public static ConfigParameter Bytes(string name, Func<long> get, Action<long> set, long least) => new(
         name,

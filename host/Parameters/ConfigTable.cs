@@ -35,8 +35,7 @@ internal static class ConfigTable
                 with { Kept = SettingTable.BulkBytesMax },
             Bytes("client-query-buffer-limit", () => live.QueryBufferLimit, v => live.QueryBufferLimit = v, 1 << 20)
                 with { Kept = SettingTable.QueryBufferMax },
-            Number("tracking-table-max-keys", () => live.TrackedKeysMax, v => live.TrackedKeysMax = v, 0, long.MaxValue)
-                with { Kept = SettingTable.TrackedKeysMax },
+            Stored("tracking-table-max-keys", settings, SettingTable.TrackedKeysMax),
             new("client-output-buffer-limit",
                 () => OutputLimitText.Format(live.OutputLimits),
                 (string value, out Action change) => SetOutputLimits(live, value, out change))
@@ -77,8 +76,7 @@ internal static class ConfigTable
             Number("busy-reply-threshold",
                 () => scripts.BusyMilliseconds, v => scripts.BusyMilliseconds = v, 0, long.MaxValue)
                 with { Kept = SettingTable.BusyMilliseconds, Alias = "lua-time-limit" },
-            .. DiagnosticParameters.Of(live, clients.CallTimes),
-            .. DiagnosticParameters.Of(live, clients.Accounts),
+            .. DiagnosticParameters.Create(settings, clients.CallTimes, clients.Accounts),
             Choice("loglevel", ["debug", "verbose", "notice", "warning", "nothing"],
                 () => RedisWordOf(live.LogFrom), v => live.LogFrom = LevelOf(v))
                 with { Kept = SettingTable.LogFrom, Spelling = () => WordOf(live.LogFrom) },

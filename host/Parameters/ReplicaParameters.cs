@@ -11,7 +11,6 @@ internal static class ReplicaParameters
     public static IEnumerable<ConfigParameter> Of(NodeSettings settings, LoadedExtensions extensions)
     {
         (string user, string password) = (settings.Get(SettingTable.MasterUser), settings.Get(SettingTable.MasterPassword));
-        (long database, long timeout, long priority) = (settings.Get(SettingTable.MasterDatabase), 60, 0);
         (bool isReadOnly, bool servesStaleData, bool isAnnounced) = (settings.Get(SettingTable.IsReplicaReadOnly), true, false);
         return
         [
@@ -19,10 +18,11 @@ internal static class ReplicaParameters
             new("slaveof", () => extensions.Replication?.Master ?? ""),
             Secret("masterauth", () => password, v => password = v) with { Alias = "primaryauth", Kept = SettingTable.MasterPassword },
             Secret("masteruser", () => user, v => user = v) with { Alias = "primaryuser", Kept = SettingTable.MasterUser },
-            Number("masterdb", () => database, v => database = v, -1, int.MaxValue) with { Kept = SettingTable.MasterDatabase },
-            Number("repl-timeout", () => timeout, v => timeout = v, 1, int.MaxValue),
+            Stored("masterdb", settings.Get(SettingTable.MasterDatabase), -1, int.MaxValue)
+                with { Kept = SettingTable.MasterDatabase },
+            Stored("repl-timeout", 60, 1, int.MaxValue),
             YesNo("replica-announced", () => isAnnounced, v => isAnnounced = v),
-            Number("replica-priority", () => priority, v => priority = v, 0, int.MaxValue) with { Alias = "slave-priority" },
+            Stored("replica-priority", 0, 0, int.MaxValue) with { Alias = "slave-priority" },
             YesNo("replica-read-only", () => isReadOnly, v => isReadOnly = v) with { Alias = "slave-read-only", Kept = SettingTable.IsReplicaReadOnly },
             YesNo("replica-serve-stale-data", () => servesStaleData, v => servesStaleData = v) with { Alias = "slave-serve-stale-data" },
         ];
@@ -33,9 +33,8 @@ internal static class ReplicaParameters
         UntilTheEnd("dbfilename", () => settings.Get(SettingTable.RdbFile), "can't set protected config"),
         Bytes("repl-backlog-size", () => live.BacklogBytes, v => live.BacklogBytes = v, 0)
             with { Kept = SettingTable.BacklogBytes },
-        Number("repl-backlog-ttl", () => live.BacklogSeconds, v => live.BacklogSeconds = v, 0, long.MaxValue),
-        Number("repl-ping-replica-period", () => live.ReplicaPingSeconds, v => live.ReplicaPingSeconds = (int)v, 1, int.MaxValue)
-            with { Alias = "repl-ping-slave-period" },
+        Stored("repl-backlog-ttl", 3600, 0, long.MaxValue),
+        Stored("repl-ping-replica-period", 10, 1, int.MaxValue) with { Alias = "repl-ping-slave-period" },
         Number("shutdown-timeout", () => live.ShutdownSeconds, v => live.ShutdownSeconds = v, 0, int.MaxValue),
     ];
 

@@ -16,6 +16,9 @@ internal sealed class LoadedExtensions : ILoadedExtensions
     /// <summary>The plugin that replicates with Redis servers, if there is one.</summary>
     public IRedisReplication? Replication { get; set; }
 
+    /// <summary>The plugin that publishes keyspace notifications, if there is one.</summary>
+    public IKeyspaceEventPublisher? EventPublisher { get; set; }
+
     public IEnumerable<T> OfType<T>() => All.OfType<T>();
 
     /// <summary>A number that a plugin supplies for INFO, or null.</summary>

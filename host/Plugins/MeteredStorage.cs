@@ -33,41 +33,10 @@ internal sealed class MeteredStore(IStore inner, StoreObservers meters) : IStore
 
     public bool CanLoad => inner.CanLoad;
 
-    public byte[]? Get(ReadOnlySpan<byte> key)
-    {
-        long started = meters.Start();
-        try
-        {
-            return inner.Get(key);
-        }
-        catch (StorageException)
-        {
-            meters.Fail(StoreOperation.Get);
-            throw;
-        }
-        finally
-        {
-            meters.Finish(StoreOperation.Get, started);
-        }
-    }
+    public byte[]? Get(ReadOnlySpan<byte> key) => Measure(StoreOperation.Get, key, static (store, k) => store.Get(k));
 
-    public byte[]?[] MultiGet(IReadOnlyList<byte[]> keys)
-    {
-        long started = meters.Start();
-        try
-        {
-            return inner.MultiGet(keys);
-        }
-        catch (StorageException)
-        {
-            meters.Fail(StoreOperation.Get);
-            throw;
-        }
-        finally
-        {
-            meters.Finish(StoreOperation.Get, started);
-        }
-    }
+    public byte[]?[] MultiGet(IReadOnlyList<byte[]> keys) =>
+        Measure(StoreOperation.Get, keys, static (store, k) => store.MultiGet(k));
 
     public IStoreScan Scan(ReadOnlySpan<byte> from, ReadOnlySpan<byte> to, bool reverse = false) => Open(from, to, reverse, isOnce: false);
 
@@ -79,23 +48,7 @@ internal sealed class MeteredStore(IStore inner, StoreObservers meters) : IStore
 
     public void EndLoads() => inner.EndLoads();
 
-    public void Flush()
-    {
-        long started = meters.Start();
-        try
-        {
-            inner.Flush();
-        }
-        catch (StorageException)
-        {
-            meters.Fail(StoreOperation.Flush);
-            throw;
-        }
-        finally
-        {
-            meters.Finish(StoreOperation.Flush, started);
-        }
-    }
+    public void Flush() => Measure(StoreOperation.Flush, inner.Flush);
 
     public void Reclaim() => inner.Reclaim();
 
@@ -107,22 +60,34 @@ internal sealed class MeteredStore(IStore inner, StoreObservers meters) : IStore
 
     public void Dispose() => inner.Dispose();
 
-    private void Write(WriteBatch batch, Action<WriteBatch> write)
+    private void Write(WriteBatch batch, Action<WriteBatch> write) => Measure(StoreOperation.Commit, () =>
+    {
+        write(batch);
+        meters.Commit(batch.ByteCount);
+    });
+
+    private void Measure(StoreOperation operation, Action action) => Measure(operation, action, static (_, run) =>
+    {
+        run();
+        return true;
+    });
+
+    private TResult Measure<T, TResult>(StoreOperation operation, T argument, Func<IStore, T, TResult> run)
+        where T : allows ref struct
     {
         long started = meters.Start();
         try
         {
-            write(batch);
-            meters.Commit(batch.ByteCount);
+            return run(inner, argument);
         }
         catch (StorageException)
         {
-            meters.Fail(StoreOperation.Commit);
+            meters.Fail(operation);
             throw;
         }
         finally
         {
-            meters.Finish(StoreOperation.Commit, started);
+            meters.Finish(operation, started);
         }
     }
 

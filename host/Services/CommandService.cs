@@ -44,8 +44,6 @@ internal sealed class CommandService(ClientRegistry clients) : ICommandCatalog, 
         ? new LatencyProfile(LatencyHistogram.Sum(Table.All.Select(static entry => entry.Durations)), 1e9 / TicksPerSecond)
         : (Table.FindByName(command)?.Durations ?? new LatencyHistogram()).Read(TicksPerSecond);
 
-    public CallCost? ReadSlotCost(int slot) => clients.Accounts.Slots?[slot];
-
     private static IRegisteredCommand[] Describe(IReadOnlyList<CommandEntry> entries) => [.. entries.Select(static entry => new RegisteredCommand(entry))];
 
     private sealed class RegisteredCommand(CommandEntry entry) : IRegisteredCommand

@@ -34,7 +34,6 @@ internal sealed class StatisticsService(
     public void Reset()
     {
         clients.Statistics.Reset();
-        clients.Accounts.Slots?.Reset();
         foreach (CommandEntry entry in commands.Table.All)
         {
             entry.ResetFigures();

@@ -32,15 +32,8 @@ internal sealed class LiveSettings
     /// <summary>Bytes of changes kept for replicas that come back (<c>repl-backlog-size</c>).</summary>
     public long BacklogBytes { get; set; }
 
-    /// <summary>Seconds without a replica after which changes are recorded no longer, 0 for never (<c>repl-backlog-ttl</c>).
-    /// </summary>
-    public long BacklogSeconds { get; set; } = 3600;
-
     /// <summary>Seconds that a node which stops waits for its Redis replicas (<c>shutdown-timeout</c>).</summary>
     public long ShutdownSeconds { get; set; } = 10;
-
-    /// <summary>Seconds between two signs of life for replicas (<c>repl-ping-replica-period</c>).</summary>
-    public int ReplicaPingSeconds { get; set; } = 10;
 
     /// <summary>The longest argument (<c>proto-max-bulk-len</c>).</summary>
     public long ProtoMaxBulkLength { get; set; } = 512L << 20;
@@ -108,24 +101,6 @@ internal sealed class LiveSettings
 
     /// <summary>What streams remember of their producers (<c>stream-idmp-*</c>).</summary>
     public IdempotencyDefaults Idempotency { get; init; } = new();
-
-    /// <summary>Keys remembered for client-side caching, 0 for no bound (<c>tracking-table-max-keys</c>).</summary>
-    public long TrackedKeysMax { get; set; } = 1_000_000;
-
-    /// <summary>Entries that SLOWLOG keeps (<c>slowlog-max-len</c>).</summary>
-    public long SlowLogLength { get; set; } = 128;
-
-    /// <summary>Large requests that COMMANDLOG keeps (<c>commandlog-large-request-max-len</c>).</summary>
-    public long LargeRequestLogLength { get; set; } = 128;
-
-    /// <summary>Large replies that COMMANDLOG keeps (<c>commandlog-large-reply-max-len</c>).</summary>
-    public long LargeReplyLogLength { get; set; } = 128;
-
-    /// <summary>Arguments in an entry of these logs (<c>slowlog-entry-max-argc</c>).</summary>
-    public int LoggedArguments { get; set; } = 32;
-
-    /// <summary>Bytes of each such argument (<c>slowlog-entry-max-string-len</c>).</summary>
-    public long LoggedArgumentBytes { get; set; } = 128;
 
     /// <summary>Entries that ACL LOG keeps (<c>acllog-max-len</c>).</summary>
     public long AclLogLength { get; set; } = 128;

@@ -8,7 +8,6 @@ using Marekvs.Abstractions.Storage;
 using Marekvs.Cluster.Coordination;
 using Marekvs.Host.ClusterWide;
 using Marekvs.Host.Commands;
-using Marekvs.Host.Connections;
 using Marekvs.Host.Extensions;
 using Marekvs.Host.Settings;
 using Marekvs.Storage.Engine;
@@ -176,11 +175,11 @@ internal sealed class Node : IAsyncDisposable
             Cluster = knowledge,
             Modules = blueprint.ModuleServices,
             Repair = repairJournal,
-            EventSink = (_, eventName, key) => KeyspaceEventChannels.Publish(
-                blueprint.Messages, blueprint.Data.Keyspace.EnabledEvents, eventName,
+            EventSink = (_, eventName, key) => blueprint.Extensions.EventPublisher?.Publish(
+                blueprint.Data.Keyspace.EnabledEvents, eventName,
                 blueprint.Data.Keyspace.DatabaseOf(key, out ReadOnlySpan<byte> name), name),
-            SubkeySink = (eventName, key, subkeys) => KeyspaceEventChannels.PublishSubkeys(
-                blueprint.Messages, blueprint.Data.Keyspace.EnabledEvents, eventName,
+            SubkeySink = (eventName, key, subkeys) => blueprint.Extensions.EventPublisher?.PublishSubkeys(
+                blueprint.Data.Keyspace.EnabledEvents, eventName,
                 blueprint.Data.Keyspace.DatabaseOf(key, out ReadOnlySpan<byte> name), name, subkeys),
         };
         try

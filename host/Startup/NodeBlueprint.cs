@@ -67,7 +67,6 @@ internal sealed class NodeBlueprint : IAsyncDisposable
         Admission = new ClientAdmission(Clients, Data, Cluster, Lifetime, Extensions);
         scripts.RefusalChanged = Admission.FollowScripts;
         Lifetime.StopRequested.Register(() => scripts.Stop());
-        DiagnosticParameters.Begin(settings, Live, Clients.CallTimes, Clients.Accounts);
         Sampler = new RateSampler(Clients, Data, time);
         State = new StateService(Run, Lifetime, new NodeDrain(Lifetime, logs.CreateLogger("Marekvs")), Data, Cluster, Clients);
         Ports = new PortService(settings, Live, Addresses, time, logs);
@@ -208,7 +207,6 @@ internal sealed class NodeBlueprint : IAsyncDisposable
         KeepAliveSeconds = settings.Get(SettingTable.KeepAliveSeconds),
         ProtoMaxBulkLength = settings.Get(SettingTable.BulkBytesMax),
         QueryBufferLimit = settings.Get(SettingTable.QueryBufferMax),
-        TrackedKeysMax = settings.Get(SettingTable.TrackedKeysMax),
         Idempotency = new IdempotencyDefaults
         {
             Seconds = settings.Get(SettingTable.IdempotencySeconds),
@@ -243,6 +241,7 @@ internal sealed class NodeBlueprint : IAsyncDisposable
         Clients.CallTimes.Observers = Clients.Accounts.Observers = [.. Extensions.OfType<ICommandObserver>()];
         Clients.Tracking.Tracker = AtMostOne<IClientTracker>(mistakes);
         Extensions.Replication = AtMostOne<IRedisReplication>(mistakes);
+        Extensions.EventPublisher = AtMostOne<IKeyspaceEventPublisher>(mistakes);
         Cluster.Current = new AwaitedCluster((ushort)Settings.Get(SettingTable.NodeId), Plugins.Cluster is { IsDistributed: true });
     }
 

@@ -1,6 +1,8 @@
 using Marekvs.Abstractions.Commands;
+using Marekvs.Abstractions.Hosting;
 using Marekvs.Abstractions.Messaging;
 using Marekvs.Abstractions.Modules;
+using Marekvs.Abstractions.Records;
 using Marekvs.Modules.PubSub;
 using static Marekvs.Abstractions.Commands.CommandFlags;
 using static Marekvs.Abstractions.Commands.CommandRows;
@@ -12,7 +14,7 @@ namespace Marekvs.Modules.PubSub;
 
 /// <summary>Publishing messages and listening to them.</summary>
 /// <param name="hub">Brings messages to who listens.</param>
-public sealed class PubSubModule(MessageHub hub) : IModule
+public sealed class PubSubModule(MessageHub hub) : IModule, IKeyspaceEventPublisher
 {
     private const CommandFlags Anywhere = CommandFlags.PubSub | Loading | Stale;
     private const CommandFlags Subscribes = Anywhere | NoScript | AllowedWhenSubscribed;
@@ -27,6 +29,16 @@ public sealed class PubSubModule(MessageHub hub) : IModule
 
     /// <inheritdoc/>
     public string Name => "pubsub";
+
+    /// <inheritdoc/>
+    public void Publish(KeyspaceEvents enabled, string eventName, int database, ReadOnlySpan<byte> key) =>
+        KeyspaceEventChannels.Publish(hub, enabled, eventName, database, key);
+
+    /// <inheritdoc/>
+    public void PublishSubkeys(
+        KeyspaceEvents enabled, string eventName, int database, ReadOnlySpan<byte> key,
+        IReadOnlyList<byte[]> subkeys) =>
+        KeyspaceEventChannels.PublishSubkeys(hub, enabled, eventName, database, key, subkeys);
 
     /// <inheritdoc/>
     public void Register(IModuleRegistry registry)

@@ -1,4 +1,5 @@
 using Marekvs.Abstractions.Commands;
+using Marekvs.Abstractions.Hosting;
 using Marekvs.Abstractions.Modules;
 using Marekvs.Abstractions.Services;
 using static Marekvs.Abstractions.Commands.CommandFlags;
@@ -8,16 +9,22 @@ namespace Marekvs.Modules.RedisCluster;
 
 /// <summary>The commands of Redis Cluster: those that ask are answered, those that rearrange are refused.</summary>
 public sealed class ClusterModule(
-    IClusterMaintenance maintenance,
-    IClusterTopology cluster, INodeState node, INodeSettings settings, IKeyspaceCalls keyspace, ICommandStatistics statistics, IBackgroundTasks tasks)
-    : IModule
+    IClusterMaintenance maintenance, IClusterTopology cluster, INodeState node, INodeSettings settings,
+    IKeyspaceCalls keyspace, IKeyCostFeed costFeed, IRuntimeConfig config, IBackgroundTasks tasks)
+    : IModule, IInfoFields
 {
     private const CommandFlags Rearranges = Admin | Stale | NoAsyncLoading;
     private const string Varying = "nondeterministic_output";
 
+    private readonly SlotCosts _costs = new(costFeed, config);
+
     private static Reply Disabled => Reply.Error("ERR This instance has cluster support disabled"u8);
 
     public string Name => "cluster";
+
+    public long? ReadField(string name) => null;
+
+    public void ResetStatistics() => _costs.Reset();
 
     public void Register(IModuleRegistry registry)
     {
@@ -84,7 +91,7 @@ public sealed class ClusterModule(
                 "O(1) for a call, O(N) for all where N is the number of keys.",
                 "Iterates over the keys of the whole cluster.", Varying, "request_policy:special",
                 "response_policy:special").InCategories("keyspace"),
-            Row("CLUSTER|SLOT-STATS", -4, Stale | NoMulti | NoScript, new SlotStatistics(cluster, keyspace, statistics).Show, "8.2.0", OfAllKeys,
+            Row("CLUSTER|SLOT-STATS", -4, Stale | NoMulti | NoScript, new SlotStatistics(cluster, keyspace, _costs).Show, "8.2.0", OfAllKeys,
                 "Returns key count, CPU time and traffic of the node's slots.", Varying, "request_policy:all_shards"),
             Row("SFLUSH", -3, Write | WholeKeyspace | Dangerous, flushes.FlushRanges, "8.0.0", OfAllKeys,
                 "Removes the keys of some of the node's slots.").InCategories("keyspace"),

@@ -8,7 +8,7 @@ using Marekvs.Abstractions.Storage;
 namespace Marekvs.Modules.RedisCluster;
 
 /// <summary>CLUSTER SLOT-STATS: keys and costs of the slots that this node is the first owner of.</summary>
-internal sealed class SlotStatistics(IClusterTopology cluster, IKeyspaceCalls keyspace, ICommandStatistics statistics)
+internal sealed class SlotStatistics(IClusterTopology cluster, IKeyspaceCalls keyspace, SlotCosts costs)
 {
     private static readonly Metric[] OfKeys = [new("key-count", slot => slot.Keys)];
 
@@ -22,7 +22,7 @@ internal sealed class SlotStatistics(IClusterTopology cluster, IKeyspaceCalls ke
 
     private delegate IEnumerable<Figures> Choice(IEnumerable<Figures> slots);
 
-    private Metric[] Metrics => statistics.ReadSlotCost(0) is null ? OfKeys : OfKeysAndCosts;
+    private Metric[] Metrics => costs.IsOn ? OfKeysAndCosts : OfKeys;
 
     public Reply Show(in CommandCall call) =>
         call.Args.Count == 5 && Ascii.EqualsIgnoreCase(call.Args[2], "SLOTSRANGE"u8) ? ShowRange(call)
@@ -91,7 +91,7 @@ internal sealed class SlotStatistics(IClusterTopology cluster, IKeyspaceCalls ke
         {
             long[] keys = await SlotKeys.CountAsync(keyspace);
             IEnumerable<Figures> own = SlotRanges.OfSelf(cluster.View)
-                .Select(slot => new Figures(slot, keys[slot], statistics.ReadSlotCost(slot) ?? default));
+                .Select(slot => new Figures(slot, keys[slot], costs[slot]));
             Write(writer, [.. choose(own)], Metrics);
         }
         catch (Exception e) when (e is StorageException or ObjectDisposedException)

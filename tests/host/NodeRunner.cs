@@ -50,14 +50,16 @@ internal sealed class NodeRunner : IAsyncDisposable
         registry.Register(new TransactionModule());
         var clients = new ClientService(Clients);
         var tracking = new ClientTracking(clients, Config);
-        Logs = new CommandLogModule(new SettingsService(SettingsReader.Read(file: "", new Dictionary<string, string>(), [])), Config, Time);
+        Host.Settings.NodeSettings defaults = SettingsReader.Read(file: "", new Dictionary<string, string>(), []);
+        Logs = new CommandLogModule(new SettingsService(defaults), Config, Time);
         HotKeys = new HotKeysModule(Clients.Accounts, Time, Config);
         Clients.CallTimes.Observers = Clients.Accounts.Observers = [Logs];
         Clients.Tracking.Tracker = Tracking = tracking;
         Config.Open(
         [
-            .. DiagnosticParameters.Of(Settings, Clients.CallTimes), .. DiagnosticParameters.Of(Settings, Clients.Accounts),
-            new("tracking-table-max-keys", () => $"{Settings.TrackedKeysMax}"), new("cluster-enabled", () => "yes"),
+            .. DiagnosticParameters.Create(defaults, Clients.CallTimes, Clients.Accounts),
+            ConfigParameter.Stored("tracking-table-max-keys", defaults, SettingTable.TrackedKeysMax),
+            new("cluster-enabled", () => "yes"),
         ]);
         registry.Register(new TrackingModule(tracking, clients));
         registry.Register(Logs);

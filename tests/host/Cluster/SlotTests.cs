@@ -51,6 +51,8 @@ public sealed class SlotTests
         Assert.EndsWith("network-bytes-in\r\n:20\r\n$17\r\nnetwork-bytes-out\r\n:7\r\n", most);
         client.Run("CONFIG RESETSTAT");
         Assert.EndsWith(":0\r\n", client.Run("CLUSTER SLOT-STATS SLOTSRANGE 15495 15495"));
+        client.Run("CONFIG SET cluster-slot-stats-enabled no");
+        Assert.AreEqual(Replies.Array(Keys(15495, 1)), client.Run("CLUSTER SLOT-STATS SLOTSRANGE 15495 15495"));
     }
 
     [TestMethod]

@@ -4,7 +4,7 @@ using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Messaging;
 using Marekvs.Abstractions.Records;
 
-namespace Marekvs.Host.Connections;
+namespace Marekvs.Modules.PubSub;
 
 /// <summary>
 /// Publishes keyspace notifications, on this node alone: what happened to a key on <c>__keyspace@0__:key</c>, to which
