@@ -26,6 +26,9 @@ public sealed class StalledClientTests
     [TestMethod]
     public Task LongPipelines() => RunAsync(new CommandBuffer().Repeat(40_000, "LINDEX", "list", "0"));
 
+    [TestMethod]
+    public Task OpenTransactions() => RunAsync(new CommandBuffer().Add("MULTI").Repeat(500, "SET", "key", Value));
+
     private static async Task RunAsync(CommandBuffer unread)
     {
         using var directory = new TemporaryDirectory();
