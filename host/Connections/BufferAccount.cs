@@ -10,7 +10,6 @@ internal sealed class BufferAccount(BufferBudget budget)
     private Gauge _input;
     private Gauge _reply;
     private Gauge _queued;
-    private long _transactionBytes;
     private int _idleBytes;
 
     /// <summary>Commands that have been received and have not ended.</summary>
@@ -18,6 +17,9 @@ internal sealed class BufferAccount(BufferBudget budget)
 
     /// <summary>The part of the input that has had its turn in <see cref="BufferBudget.Requests"/>.</summary>
     public long AdmittedBytes { get; private set; }
+
+    /// <summary>The commands of a large transaction, up to one <see cref="BufferBudget.Share"/>.</summary>
+    public long TransactionBytes { get; private set; }
 
     /// <summary>The reply that is being produced, and those that wait for the client to read.</summary>
     public long OutputBytes => _reply.Bytes + _queued.Bytes;
@@ -58,11 +60,11 @@ internal sealed class BufferAccount(BufferBudget budget)
     /// <summary>Reports the size of its queued commands.</summary>
     public void SetTransaction(long bytes)
     {
-        long counted = bytes == 0 ? 0 : Math.Min(bytes, budget.Share);
-        if (counted != _transactionBytes)
+        long counted = Math.Min(bytes, budget.Share);
+        if (counted != TransactionBytes)
         {
-            budget.CountTransactions(counted - _transactionBytes);
-            _transactionBytes = counted;
+            budget.CountTransactions(counted - TransactionBytes);
+            TransactionBytes = counted;
         }
     }
 

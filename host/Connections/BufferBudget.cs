@@ -33,7 +33,7 @@ internal sealed class BufferBudget
     /// <summary>The heap's share of the memory budget. With <c>memory.max</c> alone it is less than the heap's limit.</summary>
     public Func<long> HeapShareBytes { get; set; } = static () => long.MaxValue;
 
-    /// <summary>Large requests, whose rest stays in the socket meanwhile. See <see cref="IsInputFullFor"/>.</summary>
+    /// <summary>Large requests and transactions, whose rest stays in the socket meanwhile.</summary>
     public AdmissionQueue Requests { get; }
 
     /// <summary>Reads whose reply <see cref="TryReserve"/> has refused.</summary>
@@ -71,9 +71,8 @@ internal sealed class BufferBudget
     /// <summary>Whether a client may collect a request of more than a few kilobytes.</summary>
     public bool HasRoomForRequest => Volatile.Read(ref _cappedBytes) <= RefusalBytes;
 
-    /// <summary>Whether a large transaction may queue another command. Open transactions cannot wait for each other,
-    /// since only their clients can end them. Each counts with at most one <see cref="Share"/>, so only the heap limits
-    /// a few large ones.</summary>
+    /// <summary>Whether a large transaction may queue another command. Each counts with at most one
+    /// <see cref="Share"/>, so only the heap limits a few large ones.</summary>
     public bool HasRoomForTransaction => Volatile.Read(ref _transactionBytes) <= Limit;
 
     /// <summary>The counterpart of <see cref="Limit"/> that only slows clients down.</summary>
@@ -82,9 +81,10 @@ internal sealed class BufferBudget
     /// <summary>Above this, what cannot wait is refused.</summary>
     private long RefusalBytes => Limit + (Limit / 2);
 
-    /// <summary>Whether a client's large request has to wait in <see cref="Requests"/>.</summary>
+    /// <summary>Whether a client's large request or transaction has to wait in <see cref="Requests"/>.</summary>
     public bool IsInputFullFor(BufferAccount account) =>
-        Volatile.Read(ref _inputBytes) - account.InputBytes > SoftLimit / 4;
+        Volatile.Read(ref _inputBytes) - account.InputBytes +
+        Volatile.Read(ref _transactionBytes) - account.TransactionBytes > SoftLimit / 4;
 
     public void CountCapped(long change) => Interlocked.Add(ref _cappedBytes, change);
 
@@ -100,7 +100,7 @@ internal sealed class BufferBudget
         }
     }
 
-    /// <summary>Counts queued commands. They are not part of <see cref="Bytes"/>, which backpressure reduces.</summary>
+    /// <summary>Counts queued commands. They are not part of <see cref="Bytes"/>, for which clients are evicted.</summary>
     public void CountTransactions(long change) => Interlocked.Add(ref _transactionBytes, change);
 
     public void CountOutput(long change)

@@ -15,10 +15,15 @@ internal sealed class ConnectionBuffers(Session session, RespReader reader, Rece
     /// <summary>A request that has a smaller buffer so far never waits.</summary>
     private const int LargeRequestBytesMin = 32 * 1024;
 
-    public bool IsInLargeRequest => reader is { IsInCommand: true, BufferBytes: >= LargeRequestBytesMin };
+    /// <summary>Whether much of a request has been received. A transaction is one request, up to its EXEC.</summary>
+    public bool IsInLargeRequest =>
+        (reader.IsInCommand ? reader.BufferBytes : 0) + session.Transaction.OpenBytes >= LargeRequestBytesMin;
 
     /// <summary>Whether the current request has entered <see cref="BufferBudget.Requests"/>.</summary>
     public bool IsRequestQueued { get; private set; }
+
+    /// <summary>Whether more commands of that request will follow, and no pause has ended its turn.</summary>
+    public bool KeepsTurnForTransaction => session.Transaction.OpenBytes > 0 && session.Buffers.AdmittedBytes == 0;
 
     /// <summary>Whether more than a few commands wait behind the current one.</summary>
     public bool HasQueuedInput => input.Length > QueuedBytesFree;
@@ -39,7 +44,8 @@ internal sealed class ConnectionBuffers(Session session, RespReader reader, Rece
 
         (IsRequestQueued, session.Buffers.IsInputStuck) = (true, false);
         await WaitForTurnAsync(Budget.Requests);
-        (session.LastInteraction, session.Buffers.IsInputStuck) = (session.Clients.Time.GetTimestamp(), true);
+        session.LastInteraction = session.Clients.Time.GetTimestamp();
+        session.Buffers.IsInputStuck = reader.IsInCommand;
         return !session.IsKilled;
     }
 
@@ -65,7 +71,7 @@ internal sealed class ConnectionBuffers(Session session, RespReader reader, Rece
         }
 
         IsRequestQueued = staysAdmitted;
-        session.Buffers.SetAdmitted(staysAdmitted ? reader.BufferBytes : 0);
+        session.Buffers.SetAdmitted(staysAdmitted ? reader.BufferBytes + session.Transaction.MemoryBytes : 0);
         Budget.Requests.EndTurn(session.Buffers);
     }
 

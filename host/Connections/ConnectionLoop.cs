@@ -407,7 +407,7 @@ internal sealed class ConnectionLoop
     /// <summary>A request counts in the queue for as long as it keeps its buffer, unless it blocks.</summary>
     private void EndQueuedRequest(Step step)
     {
-        if (_buffers.IsRequestQueued)
+        if (_buffers.IsRequestQueued && !(step == Step.Next && _buffers.KeepsTurnForTransaction))
         {
             _buffers.NoteRequestReceived(staysAdmitted: step == Step.Held || EndsSoon(step));
         }

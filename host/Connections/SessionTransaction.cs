@@ -33,6 +33,9 @@ internal sealed class SessionTransaction(Session session)
         set => _database = value;
     }
 
+    /// <summary>The memory of a transaction that still takes commands; otherwise 0.</summary>
+    public long OpenBytes => (session.Flags & SessionFlags.Queues) != 0 ? MemoryBytes : 0;
+
     /// <summary>Whether EXEC is under way.</summary>
     public bool IsRunning => (session.Flags & SessionFlags.RunsTransaction) != 0;
 

@@ -343,6 +343,29 @@ public sealed class BufferBudgetTests : IAsyncDisposable
     }
 
     [TestMethod]
+    public async Task Transactions_BeyondTheBudget_AreReceivedInTurn()
+    {
+        string writes = string.Concat(Enumerable.Repeat($"ECHO {Value[..1000]}\r\n", 30));
+        string queued = string.Concat(Enumerable.Repeat("+QUEUED\r\n", 30));
+        List<MemoryConnection> clients = [];
+        while (clients.Count < Clients)
+        {
+            clients.Add(_node.Connect());
+            await clients[^1].SendAsync($"MULTI\r\n{writes}");
+            Assert.AreEqual($"+OK\r\n{queued}", await clients[^1].ReceiveAsync("+OK\r\n".Length + queued.Length));
+        }
+
+        await Eventually.HoldsAsync("most wait", () => Budget.Requests.Count > Clients / 2);
+
+        await Task.WhenAll(clients.Select(async client =>
+        {
+            await client.SendAsync($"{writes}{writes}EXEC\r\n");
+            Assert.AreEqual($"{queued}{queued}*90\r\n", await client.ReceiveAsync((2 * queued.Length) + 5));
+        }));
+        await Eventually.HoldsAsync("none waits", () => QueuedRequests == 0);
+    }
+
+    [TestMethod]
     public async Task OneTransaction_MayExceedTheBudget()
     {
         string replies = await _node.ConverseAsync($"MULTI\r\n{string.Concat(Enumerable.Repeat(Write, 6))}EXEC\r\n");
@@ -361,19 +384,22 @@ public sealed class BufferBudgetTests : IAsyncDisposable
         MemoryConnection[] open = await ConnectAsync((int)(Limit / Budget.Share), "MULTI\r\n");
         foreach (MemoryConnection client in open)
         {
-            await client.SendAsync(Write);
-            Assert.AreEqual("+OK\r\n+QUEUED\r\n", await client.ReceiveUntilAsync("QUEUED\r\n"));
+            Task sent = client.SendAsync(Write);
+            Assert.AreEqual("+OK\r\n+QUEUED\r\n", await SweepUntilAsync(client.ReceiveUntilAsync("QUEUED\r\n")));
+            await sent;
         }
 
         Assert.MatchesRegex(
             @"QUEUED\r\n-OOM no memory to queue the transaction: 2 commands [^\r]*\r\n-EXECABORT [^\r]*\r\n:0\r\n$",
-            await _node.ConverseAsync(large));
+            await SweepUntilAsync(_node.ConverseAsync(large)));
         Assert.EndsWith("*1\r\n+PONG\r\n", await _node.ConverseAsync("MULTI\r\nPING\r\nEXEC\r\n"));
 
         await open[0].SendAsync($"{end}\r\n");
-        await (end == "QUIT" ? _node.EndOf(open[0]) : open[0].ReceiveUntilAsync("\r\n"));
+        await SweepUntilAsync(open[0].ReceiveUntilAsync("\r\n"));
+        await Eventually.HoldsAsync("it has ended", () =>
+            _node.Clients.Sessions.Count(static session => session.Buffers.TransactionBytes > 0) < open.Length);
 
-        Assert.EndsWith("*2\r\n:1\r\n:0\r\n:1\r\n", await _node.ConverseAsync(large));
+        Assert.EndsWith("*2\r\n:1\r\n:0\r\n:1\r\n", await SweepUntilAsync(_node.ConverseAsync(large)));
     }
 
     [TestMethod]
@@ -386,6 +412,17 @@ public sealed class BufferBudgetTests : IAsyncDisposable
 
         Assert.Contains("+QUEUED\r\n-OOM no memory to queue the transaction", replies);
         Assert.EndsWith("-EXECABORT Transaction discarded because of previous errors.\r\n:0\r\n", replies);
+    }
+
+    /// <summary>Lets a request pass the idle transactions that have the turn before it.</summary>
+    private async Task<string> SweepUntilAsync(Task<string> reply)
+    {
+        await Eventually.HoldsAsync("it is answered", () =>
+        {
+            Budget.Requests.Sweep(mayOvercommit: true);
+            return reply.IsCompleted;
+        });
+        return await reply;
     }
 
     /// <summary>The first eight fill the input's part of the budget.</summary>
