@@ -24,7 +24,7 @@ public interface INodeStatistics
     /// <summary>The fields of <c>INFO cluster</c> that show how this node's users and parameters differ from those of its cluster.</summary>
     IReadOnlyList<(string Name, string Value)> ReadDrift();
 
-    /// <summary>Resets the statistics of clients and commands. The counters of the keyspace keep their values.</summary>
+    /// <summary>Resets the statistics of clients and commands. The keyspace's counters keep their values.</summary>
     void Reset();
 }
 

@@ -100,7 +100,7 @@ internal sealed class BufferBudget
         }
     }
 
-    /// <summary>Counts queued commands. They are not part of <see cref="Bytes"/>, for which clients are evicted.</summary>
+    /// <summary>Counts queued commands. They are not part of <see cref="Bytes"/>, and evict nobody.</summary>
     public void CountTransactions(long change) => Interlocked.Add(ref _transactionBytes, change);
 
     public void CountOutput(long change)

@@ -181,7 +181,8 @@ public sealed class BufferBudgetTests : IAsyncDisposable
         await Eventually.HoldsAsync("none waits for its turn any more", () =>
         {
             Budget.Requests.Sweep(mayOvercommit: true);
-            return _node.Clients.Sessions.Count(static session => session.Buffers.IsInputStuck) == Clients && QueuedRequests == 0;
+            return _node.Clients.Sessions.Count(static session => session.Buffers.IsInputStuck) == Clients &&
+                QueuedRequests == 0;
         });
         Session active = _node.Clients.Sessions[0];
         _node.Time.Advance(TimeSpan.FromMilliseconds(500));
@@ -433,7 +434,8 @@ public sealed class BufferBudgetTests : IAsyncDisposable
         {
             clients.AddRange(await ConnectAsync(1, Write[..FirstPartBytes]));
             await Eventually.HoldsAsync(
-                "its first part is counted", () => Budget.Bytes >= clients.Count * FirstPartBytes && QueuedRequests >= clients.Count - 8);
+                "its first part is counted",
+                () => Budget.Bytes >= clients.Count * FirstPartBytes && QueuedRequests >= clients.Count - 8);
         }
 
         return [.. clients];
