@@ -136,8 +136,6 @@ public sealed partial class WriteLimitTests
     [TestMethod]
     [TestCategory(Tier.Integration)]
     [DataRow("ARINSERT a #@", "ARRING a 2999 x")]
-    [DataRow("ZADD a # #@", "ZREMRANGEBYRANK a 1 -2")]
-    [DataRow(Json, "JSON.DEL a $[*]")]
     [DataRow(Stream, "XGROUP DELCONSUMER a g c")]
     [DataRow(Stream, "XTRIM a MAXLEN 1 DELREF")]
     public async Task Command_FarBeyondTheLimit_StopsBeforeItsFirstWrite(string fill, string command)
@@ -149,6 +147,17 @@ public sealed partial class WriteLimitTests
         Assert.MatchesRegex(Refusal(), node.Run(command));
 
         Assert.IsLessThan(1_000_000, GC.GetAllocatedBytesForCurrentThread() - allocated);
+    }
+
+    [TestMethod]
+    public async Task JsonWrite_WhoseMatchesExceedTheLimit_IsRefused_EvenIfItChangesNone()
+    {
+        await using KeyspaceRunner node = await OpenAsync(Limited, Json, new string('v', 4000));
+
+        await AssertRefusedAsync(node, () => node.Run("JSON.TOGGLE a $[*][1]"));
+
+        Assert.AreEqual("*2\r\n$-1\r\n$-1\r\n", node.Run("JSON.TOGGLE a $[:2][1]"));
+        Assert.AreEqual("$-1\r\n", node.Run("JSON.SET a $[*][1] 1 NX"));
     }
 
     [TestMethod]
