@@ -266,7 +266,7 @@ public sealed record RunnerSettings(
     /// <summary>Whether every collection is loaded as paged, however small.</summary>
     public bool PagesEagerly { get; init; }
 
-    /// <summary>Records above which a collection is rewritten in slices.</summary>
+    /// <summary>Records above which a result is built hidden.</summary>
     public int? LargeKeyRecords { get; init; }
 
     /// <summary>See <see cref="KeyspaceOptions.WriteLimit"/>.</summary>

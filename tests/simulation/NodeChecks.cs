@@ -77,6 +77,7 @@ internal static class NodeChecks
 
         long wrong = node.Keyspace.Statistics.DigestMismatches;
         return wrong > 0 ? $"{wrong} digests were not those of their records"
+            : Array.Exists(node.Keyspace.Data.Hidden.All, static entry => entry.HasContent || entry.Role == KeyRole.Retired) ? "a hidden key is left"
             : Tombstones(node) ?? node.Keyspace.Data.Shards.Select(shard => Derived(node.Keyspace, shard)).FirstOrDefault(f => f is not null);
     }
 
@@ -87,14 +88,17 @@ internal static class NodeChecks
         {
             Cell cell = node.Keyspace.Tombstones.StateOf(record).ToCell();
             int before = Size(cell);
-            node.Keyspace.Context.Prune(cell, record.Entry.Partition);
+            node.Keyspace.Context.PurgeRule.Prune(cell, record.Entry.Partition);
             if (Size(cell) != before || record.Entry is { IsDropped: false, IsOrphaned: true })
             {
                 return $"a tombstone of {Encoding.Latin1.GetString(record.Entry.Name)} is kept beyond its time";
             }
         }
 
-        return ResetSweeper.IsDue(node.Keyspace.Data.Resets) ? "stored counter resets are kept beyond their time" : null;
+        return node.Keyspace.Data.StoredTombstones.Groups
+            .Any(group => group.Origin != default && node.Keyspace.Context.PurgeRule.MayPurgeSome(group))
+            ? "stored counter resets are kept beyond their time"
+            : null;
     }
 
     /// <summary>The records of a key that are in memory, for the trace of a run that failed.</summary>

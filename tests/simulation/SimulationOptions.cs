@@ -58,7 +58,7 @@ internal sealed record SimulationOptions
     /// <summary>Whether clients flush in any case; otherwise they do in one seed of four.</summary>
     public bool HasFlushes { get; init; }
 
-    /// <summary>Records above which a collection is rewritten in slices.</summary>
+    /// <summary>Records above which a result is built hidden.</summary>
     public int? LargeKeyRecords { get; init; }
 
     /// <summary>Bytes above which repair sends a value in parts.</summary>
@@ -69,6 +69,9 @@ internal sealed record SimulationOptions
 
     /// <summary>Whether every key with a doubted deadline may leave memory, as on a replica that has many.</summary>
     public bool StoresEveryDoubt { get; init; }
+
+    /// <summary>Whether counter resets and final removals leave memory at once.</summary>
+    public bool StoresEveryTombstone { get; init; }
 
     /// <summary>Whether replicas apply all entries in parts.</summary>
     public bool SplitsEveryEntry { get; init; }
