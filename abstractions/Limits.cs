@@ -146,9 +146,6 @@ public static class Limits
     /// <summary>Bytes of one journal entry; a command that stages more is refused.</summary>
     public const int EntryBytesMax = 1024 * 1024 * 1024;
 
-    /// <summary>Bytes of the commands that a Redis master queues between MULTI and EXEC.</summary>
-    public const int QueuedBytesMax = 512 * 1024 * 1024;
-
     /// <summary>Bytes of memory that the fieldsets of one connection may take (HIMPORT PREPARE).</summary>
     public const int FieldsetBytesMax = 16 * 1024 * 1024;
 

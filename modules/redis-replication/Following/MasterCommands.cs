@@ -112,7 +112,7 @@ internal sealed class MasterCommands(ReplicationNode server, MasterCalls calls)
     {
         const int StepBytes = 200;
         _transaction.Add(command, args);
-        if (_transaction.Bytes + ((long)StepBytes * _transaction.Count) > Limits.QueuedBytesMax || !HeapRoom.OfProcess.HasSome)
+        if (_transaction.Bytes + ((long)StepBytes * _transaction.Count) > Limits.EntryBytesMax || !HeapRoom.OfProcess.HasSome)
         {
             throw new FullSyncException("a transaction of the master is too large");
         }

@@ -12,6 +12,9 @@ internal sealed class AbsentKey : KeyHandle
     public int Space;
     public KeyEntry? Entry;
 
+    /// <summary>The stored name of a hidden key. That of a client's key follows from its space and name.</summary>
+    public byte[]? HiddenName;
+
     /// <summary>The writes that an owner has of it, perhaps without their values.</summary>
     public Cell? Replaced;
 }

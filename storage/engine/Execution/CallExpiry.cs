@@ -146,7 +146,7 @@ internal sealed class CallExpiry(
         VersionVector? past = key.Handle switch
         {
             KeyEntry known => context.Presence.PastMissingOf(known.Partition, known.Name, context.Origin),
-            AbsentKey absent => context.Presence.PastMissingOf(absent.Partition, call.Names.In(absent.Space, key.Name), context.Origin),
+            AbsentKey absent => context.Presence.PastMissingOf(absent.Partition, call.StoredNameOf(key), context.Origin),
             _ => null,
         };
         if (past is null)

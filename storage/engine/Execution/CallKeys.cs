@@ -83,14 +83,14 @@ internal sealed class CallKeys(
             }
 
             CountMiss(key.Name);
-            return new Key(call, name, TakeAbsent(hash, partition, space));
+            return new Key(call, name, TakeAbsent(key, space));
         }
 
         if (entry.Elements is { IsPaged: true } && call.Ticket is { MustNotBlock: true })
         {
             // Some operations on it read the store directly.
             call.RunElsewhere();
-            return new Key(call, name, TakeAbsent(hash, partition, space));
+            return new Key(call, name, TakeAbsent(key, space));
         }
 
         if (entry.Elements is { IsPaged: false } elements && elements.NextDeadline <= call.Moment.Passed && !entry.IsHidden &&
@@ -136,7 +136,7 @@ internal sealed class CallKeys(
         {
             var absent = (AbsentKey)key.Handle;
             Shard shard = data.ShardOf(absent.Partition);
-            ReadOnlySpan<byte> stored = call.Names.In(absent.Space, key.Name);
+            ReadOnlySpan<byte> stored = NameOf(absent, key);
             Dictionary<byte[], KeyEntry>? sinceFlush = call.Flushes.WrittenSince(absent.Space);
             entry = sinceFlush is null ? shard.Find(absent.Hash, stored) : sinceFlush.GetValueOrDefault(stored.ToArray());
             if (entry is null)
@@ -176,7 +176,7 @@ internal sealed class CallKeys(
     {
         if (key.Handle is not KeyEntry entry)
         {
-            return call.Names.In(((AbsentKey)key.Handle).Space, key.Name).ToArray();
+            return NameOf((AbsentKey)key.Handle, key).ToArray();
         }
 
         return Blocks.BlockOf(entry) is not 0 and uint block
@@ -241,7 +241,7 @@ internal sealed class CallKeys(
         }
 
         CountMiss(key.Name);
-        opened = new Key(call, name, TakeAbsent(key.Hash, key.Partition, space));
+        opened = new Key(call, name, TakeAbsent(key, space));
         return true;
     }
 
@@ -261,7 +261,7 @@ internal sealed class CallKeys(
         {
             // So are all keys of a partition that was given up, and to look costs less than to copy.
             call.Needs.Add(new ColdKey(key.Hash, key.Partition, key.Name.ToArray()));
-            return TakeAbsent(key.Hash, key.Partition, space);
+            return TakeAbsent(key, space);
         }
 
         call.Footprint.Add(key);
@@ -280,7 +280,7 @@ internal sealed class CallKeys(
         }
 
         CountMiss(key.Name);
-        AbsentKey absent = TakeAbsent(key.Hash, key.Partition, space);
+        AbsentKey absent = TakeAbsent(key, space);
         if (!call.IsReading && !state.IsEmpty)
         {
             expiry.NoteAlive(state.Deadline);
@@ -316,7 +316,7 @@ internal sealed class CallKeys(
         return entry;
     }
 
-    private AbsentKey TakeAbsent(ulong hash, ushort partition, int space)
+    private AbsentKey TakeAbsent(scoped in KeyIdentity key, int space)
     {
         if (_absentUsed == _absent.Count && _absentUsed < AbsentKeysKept)
         {
@@ -324,13 +324,16 @@ internal sealed class CallKeys(
         }
 
         AbsentKey absent = _absentUsed < AbsentKeysKept ? _absent[_absentUsed++] : new AbsentKey();
-        absent.Hash = hash;
-        absent.Partition = partition;
+        absent.Hash = key.Hash;
+        absent.Partition = key.Partition;
+        absent.HiddenName = StoredName.IsHidden(key.Name) ? key.Name.ToArray() : null;
         absent.Space = space;
         absent.Entry = null;
         absent.Replaced = null;
         return absent;
     }
+
+    private ReadOnlySpan<byte> NameOf(AbsentKey absent, Key key) => absent.HiddenName ?? call.Names.In(absent.Space, key.Name);
 
     private void CountMiss(ReadOnlySpan<byte> stored)
     {

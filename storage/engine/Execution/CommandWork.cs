@@ -62,6 +62,8 @@ internal readonly ref struct CommandWork(CommandSpec command, CommandArgs args) 
         }
         catch (LargeResultException)
         {
+            // What it has written is rolled back, and so must not count against the limit.
+            call.Effects.Limit.End();
             isLarge = true;
         }
 
