@@ -63,7 +63,6 @@ internal sealed class Node : IAsyncDisposable
             throw wasStopped ? new OperationCanceledException() : new StartException(failure);
         }
 
-        blueprint.Memory.PromoteStartupObjects();
         node.Serve();
         return node;
     }

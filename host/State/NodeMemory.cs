@@ -67,16 +67,6 @@ internal sealed class NodeMemory(NodeSettings settings, TimeProvider time)
         }
     }
 
-    /// <summary>Makes what the start has left old, before clients are served. The first collections would stop them to copy 7 MB.</summary>
-    public void PromoteStartupObjects()
-    {
-        // An object takes two collections to become old.
-        for (int i = 0; i < 2 && OwnsProcess; i++)
-        {
-            GC.Collect(1, GCCollectionMode.Forced);
-        }
-    }
-
     /// <summary>Follows <c>CONFIG SET maxmemory</c>; 0 returns to the settings.</summary>
     public void SetKeyBytes(long bytes)
     {

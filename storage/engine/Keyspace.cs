@@ -221,9 +221,8 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
             flushes, _waits.Arrivals, _sweeper, garbage, partitions, _learner, reaper, _scrub, new StoreCache(_data, store, _runner), _modules,
             _waits.Memory);
         _upkeep = new Upkeep(
-            _data, _context, journal, _rounds, tasks, new QuietCollection(_data, journal, _rounds, options.Process, time), options.RunsInline,
+            _data, _context, journal, _rounds, tasks, new QuietCollection(_data, journal, _rounds, time), options.RunsInline,
             logger);
-        _data.Promotion.CollectYoung = options is { BackgroundWork: true, RunsInline: false } ? RemovalCollection.CollectOnPool : null;
         _sync = options.Sync;
         _syncer = new JournalSyncer(journal, SyncInterval);
     }

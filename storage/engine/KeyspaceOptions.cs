@@ -128,8 +128,6 @@ public sealed class KeyspaceOptions
     /// <summary>Asked before calls take much memory.</summary>
     internal HeapRoom Room { get; init; } = HeapRoom.OfProcess;
 
-    internal IProcessMemory Process { get; init; } = new ProcessMemory();
-
     /// <summary>Records above which a collection is rewritten in slices; null to go by its size.</summary>
     internal int? LargeKeyRecords { get; init; }
 

@@ -16,17 +16,11 @@ internal interface IProcessMemory
     /// <summary>The pages of the managed heap at the last collection.</summary>
     long CommittedBytes { get; }
 
-    /// <summary>Changes whenever a collection of all generations ends.</summary>
-    long LastFullCollection { get; }
-
-    /// <summary>Collects the youngest generation if this much was allocated since the last collection; always for 0.</summary>
+    /// <summary>Collects the youngest generation if this much was allocated since the last collection.</summary>
     void CollectYoung(long budgetBytes);
 
     /// <summary>Stops all threads, collects all garbage and returns free pages to the system.</summary>
     void Compact();
-
-    /// <summary>The same, but leaves the free pages to later collections. Returning them takes most of the time if little is alive.</summary>
-    void Defragment();
 
     /// <summary>Returns unused pages outside the managed heap to the system, on another thread.</summary>
     void TrimInBackground();
@@ -66,12 +60,10 @@ internal sealed class ProcessMemory : IProcessMemory
 
     public long CommittedBytes => GC.GetGCMemoryInfo().TotalCommittedBytes;
 
-    public long LastFullCollection => Math.Max(GC.GetGCMemoryInfo(GCKind.Background).Index, GC.GetGCMemoryInfo(GCKind.FullBlocking).Index);
-
     /// <remarks>The runtime derives its own budget from the CPU cache, which may be hundreds of megabytes, and fixes it at startup.</remarks>
     public void CollectYoung(long budgetBytes)
     {
-        if (budgetBytes == 0 || (GC.CollectionCount(0) == _collections && GC.GetTotalAllocatedBytes() - _allocated >= budgetBytes))
+        if (GC.CollectionCount(0) == _collections && GC.GetTotalAllocatedBytes() - _allocated >= budgetBytes)
         {
             GC.Collect(0, GCCollectionMode.Forced, blocking: false);
         }
@@ -87,8 +79,6 @@ internal sealed class ProcessMemory : IProcessMemory
         HeapRoom.OfProcess.GiveBack();
         NativeHeap.Trim();
     }
-
-    public void Defragment() => GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: true, compacting: true);
 
     public void TrimInBackground() => _ = Task.Run(() =>
     {

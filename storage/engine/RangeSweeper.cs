@@ -37,7 +37,6 @@ internal sealed class RangeSweeper(KeyspaceData data, SweepSlices slices, Keyspa
     private readonly Lock _sweeping = new();
     private readonly Lock _lock = new();
     private readonly ManualResetEventSlim _stopped = new(initialState: false, spinCount: 0);
-    private readonly SweepCollection _collection = new();
     private Task? _thread;
     private bool _hasBegun;
 
@@ -178,7 +177,6 @@ internal sealed class RangeSweeper(KeyspaceData data, SweepSlices slices, Keyspa
             Pause(sweep.Partition, isOnDisk: hasRead);
             if (sweep.Tombstone.IsSwept)
             {
-                _collection.Restart();
                 Compact(sweep.Uncompacted);
             }
 
@@ -217,10 +215,6 @@ internal sealed class RangeSweeper(KeyspaceData data, SweepSlices slices, Keyspa
     {
         Checkpoint();
         slices.Emptied = default;
-        if (IsPaced)
-        {
-            _collection.EndBatch();
-        }
     }
 
     /// <summary>A sweep on disk spends most of its time outside the lock, so it only lets waiting calls go first.</summary>
@@ -231,7 +225,6 @@ internal sealed class RangeSweeper(KeyspaceData data, SweepSlices slices, Keyspa
             return;
         }
 
-        _collection.Look(isInBatch: slices.Emptied.Count > 0);
         if (isOnDisk)
         {
             data.ShardOf(partition).Queue.GiveWay();

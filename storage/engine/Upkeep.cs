@@ -84,7 +84,6 @@ internal sealed class Upkeep : IDisposable
         await Task.WhenAll(_flushes.EndAsync(), _tasks.Flushes.EndAsync()).ConfigureAwait(false);
         await _upkeep.EndAsync().ConfigureAwait(false);
         await _checkpoints.EndAsync().ConfigureAwait(false);
-        _collection.End();
     }
 
     /// <summary>The timer asks for no more rounds.</summary>

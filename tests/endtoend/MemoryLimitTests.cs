@@ -13,21 +13,6 @@ public sealed class MemoryLimitTests
 {
     private const int Megabyte = 1024 * 1024;
 
-    /// <summary>Otherwise the first commands that cause collections stop all clients for over 10 ms.</summary>
-    [TestMethod]
-    public async Task ObjectsOfTheStart_AreOldBeforeClientsAreServed()
-    {
-        using var directory = new TemporaryDirectory();
-        using NodeProcess node = await NodeProcess.StartAsync(With(directory, "MAREKVS_MEMORY_LIMIT", 256));
-        using RespClient client = node.Connect();
-
-        string[] lines = client.Call("MEMORY", "MALLOC-STATS").Text!.Split("\r\n");
-
-        long bytesOf(int generation) =>
-            long.Parse(lines.Single(line => line.StartsWith($"generation_{generation}_bytes:", StringComparison.Ordinal)).Split(':')[1], provider: null);
-        Assert.IsLessThan(bytesOf(2) / 4, bytesOf(1));
-    }
-
     [TestMethod]
     [DataRow("MAREKVS_MEMORY_LIMIT", 256, 256)]
     [DataRow("MAREKVS_MEMORY_MAX", 40, 240)]

@@ -199,16 +199,12 @@ public sealed class MemoryGovernorTests
 
         public long CommittedBytes { get; set; }
 
-        public long LastFullCollection => Compactions;
-
         public void CollectYoung(long budgetBytes)
         {
             // All garbage of the model is old.
         }
 
         public void Compact() => (CommittedBytes, HeapBytes, Compactions) = (Keys, Keys, Compactions + 1);
-
-        public void Defragment() => HeapBytes = Keys;
 
         public void TrimInBackground() => FreeNative = 0;
 

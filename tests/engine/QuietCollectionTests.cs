@@ -73,8 +73,8 @@ public sealed class QuietCollectionTests
         using var directory = new TemporaryDirectory();
         var modules = new ModuleTable([new BagModule(), new KeysModule()]);
         var time = new FakeTimeProvider();
-        var heap = new RegionHeap(time, 40 << 20);
-        await using Keyspace keyspace = Open(directory, modules, heap, time);
+        int compactions = 0;
+        await using Keyspace keyspace = Open(directory, modules, () => compactions++, time);
         var client = new KeyspaceConnection(1, keyspace, modules);
         for (int i = 0; i < 30_000; i++)
         {
@@ -89,47 +89,41 @@ public sealed class QuietCollectionTests
             time.Advance(TimeSpan.FromMilliseconds(100));
         }
 
-        Assert.AreEqual(1, heap.Compactions);
+        Assert.AreEqual(1, compactions);
     }
 
     [TestMethod]
-    [DataRow(40, false, 0, DisplayName = "most regions are free")]
-    [DataRow(40, true, 0, DisplayName = "the runtime frees them first")]
-    [DataRow(600, false, 1, DisplayName = "survivors are in most regions")]
-    public async Task MassDelete_OnABusyNode_IsCompactedOnlyIfNothingElseReturnsItsMemory(int occupiedMegabytes, bool runtimeCollects, int expected)
+    [DataRow(false, 1, DisplayName = "the memory stays unused")]
+    [DataRow(true, 0, DisplayName = "the memory is used again")]
+    public async Task MassDelete_OnABusyNode_IsCollectedOnce_AfterHalfAMinute(bool refills, int expected)
     {
         using var directory = new TemporaryDirectory();
         var modules = new ModuleTable([new BagModule(), new KeysModule()]);
         var time = new FakeTimeProvider();
-        var heap = new RegionHeap(time, (long)occupiedMegabytes << 20);
-        await using Keyspace keyspace = Open(directory, modules, heap, time);
+        int compactions = 0;
+        await using Keyspace keyspace = Open(directory, modules, () => compactions++, time);
         var client = new KeyspaceConnection(1, keyspace, modules);
-        for (int i = 0; i < 5_000; i++)
-        {
-            client.Run($"BAG.PUT b n{i} {new string('v', 4000)}");
-        }
-
+        Fill();
         KeepBusy(ticks: 10);
         Assert.AreEqual(":1\r\n", client.Run("DEL b"));
-        KeepBusy(ticks: 20);
-        Assert.AreEqual(0, heap.YoungCollections, "They would copy data that is still being freed.");
-        if (runtimeCollects)
+
+        KeepBusy(ticks: 250);
+        Assert.AreEqual(0, compactions);
+        if (refills)
         {
-            heap.CollectInBackground();
+            Fill();
         }
 
-        KeepBusy(ticks: 580);
+        KeepBusy(ticks: 400);
+        Assert.AreEqual(expected, compactions);
 
-        Assert.AreEqual(expected, heap.Compactions);
-        Assert.IsLessThanOrEqualTo(40 << 20, heap.CommittedBytes);
-        Assert.IsLessThanOrEqualTo(16 << 20, heap.LargestDecommit);
-
-        for (int second = 0; second < 10; second++)
+        void Fill()
         {
-            time.Advance(TimeSpan.FromSeconds(1));
+            for (int i = 0; i < 5_000; i++)
+            {
+                client.Run($"BAG.PUT b n{i} {new string('v', 4000)}");
+            }
         }
-
-        Assert.AreEqual(expected + 1, heap.Compactions, "An idle node returns the rest.");
 
         void KeepBusy(int ticks)
         {
@@ -141,50 +135,14 @@ public sealed class QuietCollectionTests
         }
     }
 
-    /// <summary>Regions that are still being emptied look like fragmentation.</summary>
-    [TestMethod]
-    public async Task MassDelete_ThatGoesOnDuringTheRelease_IsNotCompactedYet()
-    {
-        using var directory = new TemporaryDirectory();
-        var modules = new ModuleTable([new BagModule(), new KeysModule()]);
-        var time = new FakeTimeProvider();
-        var heap = new RegionHeap(time, 600 << 20);
-        await using Keyspace keyspace = Open(directory, modules, heap, time);
-        var client = new KeyspaceConnection(1, keyspace, modules);
-        for (int i = 0; i < 6_000; i++)
-        {
-            client.Run($"BAG.PUT b{i / 5000} n{i} {new string('v', 4000)}");
-        }
-
-        RunWhile(() => true, ticks: 10);
-        client.Run("DEL b0");
-        RunWhile(() => heap.LastFullCollection == 0, ticks: 400);
-        client.Run("DEL b1");
-        RunWhile(() => true, ticks: 250);
-        Assert.AreEqual(0, heap.Compactions);
-
-        RunWhile(() => heap.Compactions == 0, ticks: 300);
-        Assert.AreEqual(1, heap.Compactions);
-
-        void RunWhile(Func<bool> goesOn, int ticks)
-        {
-            for (int tick = 0; tick < ticks && goesOn(); tick++)
-            {
-                time.Advance(TimeSpan.FromMilliseconds(100));
-                client.Run("BAG.COUNT b0");
-            }
-        }
-    }
-
-    private static Keyspace Open(TemporaryDirectory directory, ModuleTable modules, RegionHeap heap, TimeProvider time)
+    private static Keyspace Open(TemporaryDirectory directory, ModuleTable modules, Action compact, TimeProvider time)
     {
         var options = new KeyspaceOptions
         {
             JournalDirectory = directory.Path,
             SegmentBytes = 8 * 1024 * 1024,
             RunsInline = true,
-            Room = new HeapRoom(1L << 30, () => 0, heap.Compact, time),
-            Process = heap,
+            Room = new HeapRoom(1L << 30, () => 0, compact, time),
         };
         return Keyspace.Open(options, new SortedStore(), modules.Types, time, new Random(1), NullLogger.Instance);
     }

@@ -12,7 +12,6 @@ namespace Marekvs.Storage.Engine.Tests;
 public sealed class SpaceAfterDeletesTests
 {
     private const int Keys = 200;
-    private const long OccupiedBytes = 40 << 20;
 
     [TestMethod]
     [DataRow("DEL {key}", "")]
@@ -25,13 +24,12 @@ public sealed class SpaceAfterDeletesTests
         var modules = new ModuleTable([new StringsModule(), new KeysModule(), new FlushModule()]);
         var time = new FakeTimeProvider();
         var store = new SortedStore();
-        var heap = new RegionHeap(time, OccupiedBytes);
+        int compactions = 0;
         var options = new KeyspaceOptions
         {
             JournalDirectory = directory.Path,
             RunsInline = true,
-            Room = new HeapRoom(1L << 30, () => 0, heap.Compact, time),
-            Process = heap,
+            Room = new HeapRoom(1L << 30, () => 0, () => compactions++, time),
         };
         await using Keyspace keyspace = Keyspace.Open(options, store, modules.Types, time, new Random(1), NullLogger.Instance);
         var client = new KeyspaceConnection(1, keyspace, modules);
@@ -40,7 +38,7 @@ public sealed class SpaceAfterDeletesTests
         Array.ForEach(keys, key => client.Run($"SET {key} {value}"));
         await keyspace.CheckpointAsync();
         time.Advance(TimeSpan.FromMilliseconds(100));
-        Assert.IsGreaterThan(OccupiedBytes, heap.CommittedBytes);
+        Assert.AreEqual(0, compactions);
 
         Array.ForEach([.. keys.Select(key => delete.Replace("{key}", key, StringComparison.Ordinal)).Distinct()], line => client.Run(line));
         for (int tick = 0; tick < 600; tick++)
@@ -52,8 +50,7 @@ public sealed class SpaceAfterDeletesTests
             }
         }
 
-        Assert.IsLessThanOrEqualTo(OccupiedBytes, heap.CommittedBytes);
-        Assert.AreEqual(meanwhile.Length == 0 ? 1 : 0, heap.Compactions, "Only an idle node compacts its heap.");
+        Assert.AreEqual(1, compactions);
         Assert.AreEqual(store.Count, store.RowsAtReclaim);
         Assert.IsLessThan(Keys / 10, store.Count);
     }

@@ -47,8 +47,7 @@ internal sealed class ChangeCommit(KeyspaceData data, Notifications notification
             ElementNotices.Note(subscriptions, effects, causes);
         }
 
-        int tombstones = effects.Tombstones.Count;
-        if (tombstones > 0 && cause != ChangeCause.Upkeep)
+        if (effects.Tombstones.Count > 0 && cause != ChangeCause.Upkeep)
         {
             data.Doubts.TakeExcess(effects.Tombstones);
             data.Removals.TakeExcess(effects.Tombstones);
@@ -108,7 +107,6 @@ internal sealed class ChangeCommit(KeyspaceData data, Notifications notification
         }
 
         effects.Reset();
-        data.Promotion.Note(tombstones);
         if (cause is ChangeCause.Peer or ChangeCause.Departure && effects.Changed.Count > 0)
         {
             Tell(effects.Changed, cause, writer);

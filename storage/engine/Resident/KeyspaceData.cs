@@ -104,8 +104,6 @@ internal sealed class KeyspaceData
 
     public StoredDoubts Doubts { get; }
 
-    public RemovalCollection Promotion { get; } = new();
-
     public ObjectIds Objects { get; } = new();
 
     public ValuePageRows ValuePages { get; }
