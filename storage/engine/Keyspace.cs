@@ -510,7 +510,6 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         {
             keyspace?._learner.Dispose();
             keyspace?._reader.Dispose();
-            keyspace?._data.Digests.Dispose();
             journal.Dispose();
             throw;
         }
@@ -697,7 +696,6 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
 
         _learner.Dispose();
         await _reader.DisposeAsync().ConfigureAwait(false);
-        _data.Digests.Dispose();
         _syncer.Dispose();
         _journal.Dispose();
         _store.Dispose();

@@ -94,7 +94,6 @@ internal sealed class Checkpointer
             _data.Moves.Write(_batch);
             Commit();
             _state.Clears.EndCheckpoint();
-            _data.Digests.CloseEmptyFiles();
             _data.StoredDeadlines.NoteCheckpoint(_firstDeadline);
             _firstDeadline = Cell.NoDeadline;
             ForEachShard(static shard => shard.BlockDeadlines.EndCheckpoint());

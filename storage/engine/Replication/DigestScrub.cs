@@ -335,7 +335,6 @@ internal sealed class DigestScrub(
             foreach ((int space, Slice slice) in data.Partitions.SlicesOf(partition))
             {
                 slice.Digest.AddTo(BucketsOf(sums, space));
-                data.Digests.AddTo(space, partition, slice, BucketsOf(sums, space));
             }
 
             // What is left is the difference between records and digest.

@@ -50,27 +50,7 @@ internal struct BucketSums
         _isChanged = default;
         if (IsZero)
         {
-            Unload();
-        }
-    }
-
-    /// <summary>Starts again from no sums. The same buckets count as changed.</summary>
-    public void Unload() => (_sums, _isPresent, _count) = (null, default, 0);
-
-    /// <summary>Adds the sums that were unloaded.</summary>
-    public void Restore(ReadOnlySpan<ulong> unloaded)
-    {
-        ulong[] sums = unloaded.ToArray();
-        AddTo(sums);
-        (_sums, _isPresent, _count) = (sums, default, 0);
-        for (int bucket = 0; bucket < sums.Length; bucket++)
-        {
-            // A delta row must also list a bucket that has become 0.
-            if (sums[bucket] != 0 || Has(_isChanged, bucket))
-            {
-                sums[_count++] = sums[bucket];
-                _isPresent[bucket / WordBits] |= 1UL << bucket;
-            }
+            (_sums, _isPresent, _count) = (null, default, 0);
         }
     }
 

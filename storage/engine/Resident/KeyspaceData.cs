@@ -29,8 +29,7 @@ internal sealed class KeyspaceData
         _hashSeed = (long)hashSeed;
         Types = types;
         ValuePages = new ValuePageRows(types, Objects, () => Room.PaceThread());
-        Digests = new DigestSpill(() => Scratch!.Create(), () => Memory!.BytesMax);
-        Partitions = new PartitionTable(clock, Digests);
+        Partitions = new PartitionTable(clock);
         Unswept = new UnsweptSlices(Partitions);
         ResidentElementsMax = residentElementsMax;
         Runs = RunRules.For(types, residentElementsMax);
@@ -51,8 +50,6 @@ internal sealed class KeyspaceData
     public required KindsInUse Kinds { get; init; }
 
     public PartitionTable Partitions { get; }
-
-    public DigestSpill Digests { get; }
 
     public UnsweptSlices Unswept { get; }
 
@@ -217,11 +214,6 @@ internal sealed class KeyspaceData
         }
 
         Partitions.Add(space, partition, added);
-        if (DigestSpill.IsWorthSpilling(Partitions.SliceOf(space, partition)))
-        {
-            Digests.SpillExcess(partition, Partitions.SlicesOf(partition));
-        }
-
         Databases.Add(space, partition, added);
         Shard shard = ShardOf(partition);
         shard.Keys += added.Keys;
@@ -270,12 +262,9 @@ internal sealed class KeyspaceData
             Count(space, partition, slice);
             if (!slice.IsSaved(row))
             {
-                Digests.Load(space, partition, slice);
                 SliceRows.Write(StorageKeys.Slice(space, partition), slice, batch, row);
             }
         }
-
-        Digests.SpillExcess(partition, Partitions.SlicesOf(partition));
     }
 
     /// <summary>Visits all index pages, each under its shard's lock, which is released in between.</summary>

@@ -10,8 +10,7 @@ namespace Marekvs.Storage.Engine.Resident;
 /// of a key fall into the key's bucket.
 /// </summary>
 /// <param name="clock">Bounds the timestamps of changes; null for a private table.</param>
-/// <param name="spill">Has the digests that are not in memory; null for a private table.</param>
-internal sealed class PartitionTable(HybridClock? clock = null, DigestSpill? spill = null)
+internal sealed class PartitionTable(HybridClock? clock = null)
 {
     private readonly Lock _growth = new();
     private readonly long[] _versions = new long[Limits.Partitions];
@@ -28,16 +27,9 @@ internal sealed class PartitionTable(HybridClock? clock = null, DigestSpill? spi
     public ReadOnlySpan<ulong> Digest(ushort partition, Span<ulong> buckets)
     {
         buckets.Clear();
-        bool hasSpilled = false;
         foreach (Slice?[]? slices in _slices)
         {
             slices?[partition]?.Digest.AddTo(buckets);
-            hasSpilled |= slices?[partition] is { IsSpilled: true };
-        }
-
-        if (hasSpilled)
-        {
-            spill!.AddTo(partition, SlicesOf(partition), buckets);
         }
 
         return buckets;
@@ -111,7 +103,6 @@ internal sealed class PartitionTable(HybridClock? clock = null, DigestSpill? spi
     public void Remove(int space, ushort partition, Slice slice)
     {
         _slices[space]![partition] = null;
-        spill?.Drop(space, partition, slice);
         Keys[partition] -= slice.Keys;
         KeysWithDeadline[partition] -= slice.KeysWithDeadline;
         _versions[partition]++;
@@ -127,7 +118,6 @@ internal sealed class PartitionTable(HybridClock? clock = null, DigestSpill? spi
         Array.Clear(_slices);
         Array.Clear(Keys);
         Array.Clear(KeysWithDeadline);
-        spill?.Clear();
         for (int partition = 0; partition < _versions.Length; partition++)
         {
             // Zero means that nothing was ever there.

@@ -21,9 +21,6 @@ internal sealed class Slice
     public long KeysWithDeadline;
     public BucketSums Digest;
 
-    /// <summary>Whether <see cref="Digest"/> lacks the part that the <see cref="DigestSpill"/> has.</summary>
-    public bool IsSpilled;
-
     /// <summary>An upper bound of the timestamps in its records; <see cref="Stamp.Latest"/> if unknown.</summary>
     public Stamp ChangedThrough = Stamp.Latest;
 

@@ -6,16 +6,16 @@ using Marekvs.Testing;
 
 namespace Marekvs.Storage.Engine.Tests;
 
-/// <summary>The digests of many databases stay within their share of memory, and stay right.</summary>
+/// <summary>The digests of many databases stay right, and are freed with their keys.</summary>
 [TestClass]
-public sealed class DigestSpillTests : IAsyncDisposable
+public sealed class DatabaseDigestTests : IAsyncDisposable
 {
     private const int Databases = 6;
     private const int Keys = 200;
     private const int DigestBytes = Limits.DigestBuckets * sizeof(ulong);
     private static readonly ushort Partition = KeyspaceData.PartitionOf("p"u8);
 
-    private readonly Sites _sites = new(2, new RunnerSettings(Shards: 1, MemoryMax: 4 * 1024 * 1024));
+    private readonly Sites _sites = new(2, new RunnerSettings(Shards: 1));
 
     private KeyspaceRunner Node => _sites.A;
 
@@ -24,7 +24,6 @@ public sealed class DigestSpillTests : IAsyncDisposable
     [TestInitialize]
     public Task FillAsync()
     {
-        _sites.B.Keyspace.MemoryMax = 1L << 32;
         Enumerable.Range(0, Databases).ToList().ForEach(Fill);
         return Node.Keyspace.CheckpointAsync();
     }
@@ -32,23 +31,11 @@ public sealed class DigestSpillTests : IAsyncDisposable
     public ValueTask DisposeAsync() => _sites.DisposeAsync();
 
     [TestMethod]
-    public async Task ManyDatabases_TakeTheMemoryOfOne_AlsoAfterARestart()
-    {
-        Assert.AreEqual(DigestBytes, DigestMemory);
-        await Node.ReopenAsync();
-        Assert.AreEqual(DigestBytes, DigestMemory);
-
-        Node.Run("FLUSHALL");
-        await Node.Keyspace.CheckpointAsync();
-        Assert.AreEqual(0, Node.Keyspace.Data.Digests.FileBytes);
-    }
-
-    [TestMethod]
     [DataRow("FLUSHDB")]
     [DataRow("DEL")]
-    public async Task EmptiedDatabases_ReturnTheDiskAndMemoryOfTheirDigests(string command)
+    public async Task EmptiedDatabases_ReturnTheMemoryOfTheirDigests(string command)
     {
-        long before = Node.Keyspace.Data.Digests.FileBytes;
+        Assert.AreEqual(Databases * DigestBytes, DigestMemory);
         foreach (int database in Enumerable.Range(0, Databases - 1))
         {
             Node.Connection.Database = database;
@@ -59,15 +46,14 @@ public sealed class DigestSpillTests : IAsyncDisposable
             }
         }
 
-        Assert.IsInRange(1, before / (Databases - 1), Node.Keyspace.Data.Digests.FileBytes);
-        Assert.AreEqual(0, DigestMemory);
+        Assert.AreEqual(DigestBytes, DigestMemory);
         _sites.PullAll();
         await Node.ReopenAsync();
         AssertSameDigest();
     }
 
     [TestMethod]
-    public async Task Digest_MatchesAPeerThatSpillsNothing_ThroughFlushesFailuresAndRestarts()
+    public async Task Digest_MatchesAPeer_ThroughFlushesFailuresAndRestarts()
     {
         var random = new Random(1);
         for (int step = 1; step <= 200; step++)
@@ -99,19 +85,6 @@ public sealed class DigestSpillTests : IAsyncDisposable
             AssertSameDigest();
             Assert.AreEqual(_sites.B.Keyspace.Data.Keys, Node.Keyspace.Data.Keys);
         }
-
-        Assert.AreEqual((true, false), (Node.Keyspace.Data.Digests.FileBytes > 0, _sites.B.Keyspace.Data.Digests.FileBytes > 0));
-    }
-
-    [TestMethod]
-    public void FullDisk_LeavesTheDigestInMemory()
-    {
-        Slice slice = Node.Keyspace.Data.Partitions.SliceOf(space: 0, Partition);
-        using var spill = new DigestSpill(static () => throw new IOException("no space left"), static () => 0);
-
-        spill.SpillExcess(Partition, [(0, slice), (1, slice)]);
-
-        Assert.AreEqual((false, DigestBytes), (slice.IsSpilled, slice.Digest.Bytes));
     }
 
     private void Fill(int database)
