@@ -130,7 +130,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         _notifications = new Notifications(options.EventSink, options.SubkeySink, types, presence);
         _tombstones = new Tombstones(_data, _context, _reader);
         _refusals = new WriteRefusals(journal, _data.Loads);
-        _waits = new CallWaits(_data, counts, journal, time);
+        _waits = new CallWaits(_data, counts, journal);
         var locks = _locks = new ShardLocks(_data.Shards);
         EngineCall[] calls =
         [

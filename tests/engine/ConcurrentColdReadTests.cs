@@ -37,24 +37,26 @@ public sealed class ConcurrentColdReadTests
     }
 
     [TestMethod]
-    public async Task Searches_OfManyClients_ShareOneWorkingMemory()
+    public async Task LongSearch_HoldsNothing_WhileItWaitsToReadDirectly()
     {
-        const int WorkingBytes = 2 * 1024 * 1024;
-        await using var runner = new KeyspaceRunner(new RunnerSettings(MemoryMax: 8 * WorkingBytes), new SortedStore(), new ListsModule());
+        const int WorkingBytes = 1024 * 1024;
+        await using var runner = new KeyspaceRunner(
+            new RunnerSettings(MemoryMax: 8 * WorkingBytes), new SortedStore(), new ListsModule());
         runner.Run($"RPUSH q {string.Join(' ', Enumerable.Range(0, 10_000))}");
         await runner.ReopenAsync();
 
-        SteppedCall[] calls = [.. Enumerable.Range(0, Consumers).Select(_ => new SteppedCall(runner, "LPOS q 9999"))];
+        var call = new SteppedCall(runner, "LPOS q 9999");
         long peak = 0;
-        for (List<SteppedCall> parked = [.. calls]; parked.Count > 0;)
+        while (!call.TryRun() && !call.Ticket.Supplies.ReadsDirectly)
         {
-            parked.RemoveAll(static call => call.TryRun());
-            await Task.WhenAll(parked.Select(static call => call.WhenReady()));
-            peak = Math.Max(peak, parked.Sum(static call => call.LoadedBytes));
+            await call.WhenReady();
+            peak = Math.Max(peak, call.LoadedBytes);
         }
 
-        Assert.IsTrue(calls.All(static call => call.Reply == ":9999\r\n"));
-        Assert.IsInRange(WorkingBytes, 2 * WorkingBytes, peak);
-        Assert.AreEqual(0, runner.Keyspace.Data.Supplies.Bytes);
+        Assert.IsInRange(WorkingBytes / 4, WorkingBytes, peak);
+        Assert.AreEqual(0, call.LoadedBytes);
+        await call.WhenReady();
+        await call.RunAsync();
+        Assert.AreEqual(":9999\r\n", call.Reply);
     }
 }

@@ -17,65 +17,63 @@ public sealed class LargeLoadTests : IAsyncDisposable
 
     private static readonly string Value = new('v', ValueBytes);
 
-    // One value fills the working memory.
     private readonly KeyspaceRunner _runner = new(
         new RunnerSettings(MemoryMax: 4 * ValueBytes, SegmentBytes: 4 << 20) { RunsInline = true },
-        new SortedStore(), new StringsModule(), new HashesModule(), new ListsModule(), new StreamsModule(), new StepsModule());
+        new SortedStore(), new StreamsModule());
 
     public ValueTask DisposeAsync() => _runner.DisposeAsync();
 
     [TestMethod]
-    [TestCategory(Tier.Integration)]
     [DataRow("SET #", "MGET #")]
     [DataRow("SET #", "GETEX # EX 100")]
     [DataRow("SET #", "STEPS GET #")]
     [DataRow("HSET # f", "HGET # f")]
     [DataRow("RPUSH #", "LINDEX # 0")]
-    public async Task Reads_OfManyClients_PinOneWorkingMemory_AndAllEnd(string write, string read)
+    public async Task Reads_OfManyClients_HoldOneValuePerReaderThread_AndAllEnd(string write, string read)
     {
-        await StoreAsync(write, Value);
-        SteppedCall[] calls = [.. Enumerable.Range(0, 2 * Keys).Select(i => new SteppedCall(_runner, ForKey(read, i % Keys)))];
-
-        List<SteppedCall> parked = [.. calls.Where(static call => !call.TryRun())];
-        for (int round = 0; round < 20 * Keys && parked.Count > 0; round++)
+        var store = new SortedStore();
+        await using var runner = new KeyspaceRunner(
+            new RunnerSettings(MemoryMax: 4 * ValueBytes, SegmentBytes: 4 << 20) { ReaderThreads = 1 },
+            store, new StringsModule(), new HashesModule(), new ListsModule(), new StepsModule());
+        await StoreAsync(runner, write, Value);
+        SteppedCall[] calls = [.. Enumerable.Range(0, 2 * Keys).Select(i => new SteppedCall(runner, ForKey(read, i % Keys)))];
+        var gate = new TaskCompletionSource();
+        int holdersMax = 0;
+        store.BeforeGet = () =>
         {
-            Assert.IsLessThan(2 * ValueBytes, await PinnedBytesAsync());
-            Assert.IsLessThan(2 * ValueBytes, parked.Sum(static call => call.LoadedBytes));
-            parked.RemoveAll(TryStep);
-        }
+            gate.Task.Wait();
+            holdersMax = Math.Max(holdersMax, calls.Count(static call => call.LoadedBytes > 0));
+        };
 
+        Task[] running = Array.ConvertAll(calls, static call => call.RunAsync());
+        gate.SetResult();
+        await Task.WhenAll(running);
+
+        Assert.IsLessThanOrEqualTo(1, holdersMax);
         Assert.IsTrue(calls.All(static call => call.Reply.EndsWith(Resp.Bulk(Value), StringComparison.Ordinal)));
     }
 
     [TestMethod]
-    public async Task Read_BehindOneThatHangs_RunsAfterASecond()
+    public async Task QueuedRead_OfAValue_DoesNotPinItsKey()
     {
-        await StoreAsync("SET #", Value);
-        (SteppedCall hanging, SteppedCall next) = (MissValue(0), MissValue(1));
-        Assert.IsFalse(TryFinish(next));
-        Assert.IsTrue(TryFinish(Miss("GETRANGE k2 0 9")), "a small read does not wait");
+        var store = new SortedStore();
+        await using var runner = new KeyspaceRunner(
+            new RunnerSettings(SegmentBytes: 4 << 20) { ReaderThreads = 1 }, store, new StringsModule());
+        runner.Run($"MSET a 1 b {Value}");
+        await runner.ReopenAsync();
+        runner.Run("STRLEN b");
+        var gate = new TaskCompletionSource();
+        store.BeforeGet = gate.Task.Wait;
 
-        _runner.Advance(1000);
+        Task<string>[] reads = [runner.Connect().Start("GET a"), runner.Connect().Start("MGET b")];
+        KeyspaceData data = runner.Keyspace.Data;
+        int pins = data.ShardOf(KeyspaceData.PartitionOf("b"u8)).Find(data.HashOf("b"u8), "b"u8)!.Pins;
 
-        Assert.IsTrue(TryFinish(next));
-        Assert.IsTrue(TryFinish(hanging));
+        gate.SetResult();
+        Assert.AreEqual(0, pins);
+        Assert.AreEqual($"{Resp.Bulk("1")}*1\r\n{Resp.Bulk(Value)}", string.Concat(await Task.WhenAll(reads)));
     }
 
-    [TestMethod]
-    public async Task Reads_ThatAreAbandoned_GiveUpTheirPlaces()
-    {
-        await StoreAsync("SET #", Value);
-        SteppedCall[] calls = [.. Enumerable.Range(0, 4).Select(MissValue)];
-
-        calls[1].Ticket.Abandon();
-        calls[0].Ticket.Abandon();
-
-        Assert.IsFalse(TryFinish(calls[3]), "the third is first");
-        Assert.IsTrue(TryFinish(calls[2]));
-        Assert.IsTrue(TryFinish(calls[3]));
-    }
-
-    /// <summary>The average size of the elements does not give away such a read.</summary>
     [TestMethod]
     public async Task QueuedRead_OfAnElement_DoesNotPinIt()
     {
@@ -107,12 +105,12 @@ public sealed class LargeLoadTests : IAsyncDisposable
     public async Task BlockedCalls_PinNothing()
     {
         const int EntryBytes = 100_000;
-        await StoreAsync("XADD # 1-1 f", Value[..EntryBytes]);
+        await StoreAsync(_runner, "XADD # 1-1 f", Value[..EntryBytes]);
         SteppedCall[] calls = [.. Enumerable.Range(0, Keys).Select(i => Miss($"XREAD BLOCK 0 STREAMS k{i} $"))];
         Assert.IsFalse(calls.Any(TryFinish));
 
         Assert.IsLessThan(EntryBytes, await PinnedBytesAsync());
-        Assert.AreEqual(0, _runner.Keyspace.Data.Supplies.Bytes);
+        Assert.AreEqual(0, calls.Sum(static call => call.LoadedBytes));
         _runner.Run("XADD k3 2-1 f new");
         Assert.IsTrue(TryFinish(calls[3]));
         Assert.EndsWith(Resp.Bulk("new"), calls[3].Reply);
@@ -124,28 +122,20 @@ public sealed class LargeLoadTests : IAsyncDisposable
 
     private static bool TryFinish(SteppedCall call) => Enumerable.Repeat(call, 10).Any(TryStep);
 
+    private static async Task StoreAsync(KeyspaceRunner runner, string write, string value)
+    {
+        for (int key = 0; key < Keys; key++)
+        {
+            runner.Run($"{ForKey(write, key)} {value}");
+            await runner.Keyspace.ReloadAsync();
+        }
+    }
+
     private SteppedCall Miss(string line)
     {
         var call = new SteppedCall(_runner, line);
         Assert.IsFalse(call.TryRun());
         return call;
-    }
-
-    /// <summary>The first run misses the key, and the second its value. GET would stream that instead of loading it.</summary>
-    private SteppedCall MissValue(int key)
-    {
-        SteppedCall call = Miss($"MGET k{key}");
-        Assert.IsFalse(TryStep(call));
-        return call;
-    }
-
-    private async Task StoreAsync(string write, string value)
-    {
-        for (int key = 0; key < Keys; key++)
-        {
-            _runner.Run($"{ForKey(write, key)} {value}");
-            await _runner.Keyspace.ReloadAsync();
-        }
     }
 
     private async Task<long> PinnedBytesAsync()

@@ -26,6 +26,17 @@ internal sealed class SteppedCall(KeyspaceRunner runner, string line)
     public bool TryRun() => runner.Keyspace.Execute(
         runner.Modules.Find(_args)!, CommandLine.ToArgs(CommandLine.ToBytes(_args)), _connection, _writer, _connection.Ticket) == ExecuteOutcome.Done;
 
+    /// <summary>Runs it to its end. As with a node's connection, the reader thread runs it again after a miss.</summary>
+    public async Task RunAsync()
+    {
+        while (!TryRun())
+        {
+            await _connection.Ticket.WhenReady();
+        }
+
+        await Task.Yield();
+    }
+
     /// <summary>Completes on the thread pool, not on a thread of the keyspace.</summary>
     public async Task WhenReady()
     {

@@ -615,10 +615,16 @@ internal sealed class CallRunner(
         }
         else if (call.Direct.TryStart(ticket.Supplies))
         {
+            if (!call.Direct.IsActive)
+            {
+                // Many such calls may wait for one lock shard.
+                ticket.Supplies.Unpin();
+            }
+
             ticket.TakesLong = true;
             ticket.Resume();
         }
-        else if (TryAdmitLoad(call, ticket))
+        else
         {
             waits.Counts.AddParked(1);
             Interlocked.Increment(ref _coldCalls);
@@ -635,12 +641,6 @@ internal sealed class CallRunner(
 
         return ExecuteOutcome.Parked;
     }
-
-    /// <summary>A call skips the queue if it has done much work, or may have a turn, reservation or distributed lock that others wait for.
-    /// </summary>
-    private bool TryAdmitLoad(EngineCall call, CallTicket ticket) =>
-        ticket is not { LargeLoad: null, Supplies.ReadsDirectly: false, IsBlocked: false, Reservation: null, Peers: null or { Fence: null } } ||
-        call.Needs.LargePayloadBytes is not (> 0 and long bytes) || waits.LargeLoads.TryEnter(ticket, bytes);
 
     private List<byte[]> NextKeysOf(EngineCall call, CallTicket ticket) =>
         ticket.NextKeys?.Invoke().ConvertAll(name => StoredName.Of(data.Databases.Spaces[call.Database ?? 0], name)) ?? [];

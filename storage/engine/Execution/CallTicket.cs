@@ -201,9 +201,6 @@ public sealed class CallTicket : IValueTaskSource, IKeyWaiter
     /// <summary>What the store was asked for so far.</summary>
     internal CallSupplies Supplies { get; private set; } = new();
 
-    /// <summary>The call's place in the <see cref="LargeLoadQueue"/>, if it has one.</summary>
-    internal LargeLoadQueue.Place? LargeLoad { get; set; }
-
     /// <summary>Scratch: which arguments of the running command are keys.</summary>
     internal List<int> KeyIndexes { get; } = [];
 
@@ -499,8 +496,6 @@ public sealed class CallTicket : IValueTaskSource, IKeyWaiter
     internal void ReleaseResources()
     {
         ReleaseSupplies();
-        LargeLoad?.Leave();
-        LargeLoad = null;
         if (Peers is { } peers)
         {
             Peers = null;

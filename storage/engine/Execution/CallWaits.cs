@@ -1,20 +1,16 @@
-using Marekvs.Abstractions;
 using Marekvs.Storage.Engine.Journal;
 using Marekvs.Storage.Engine.Resident;
 
 namespace Marekvs.Storage.Engine.Execution;
 
 /// <summary>Calls that are put aside, by what they wait for besides keys.</summary>
-internal sealed class CallWaits(KeyspaceData data, CallCounts counts, JournalLog journal, TimeProvider time)
+internal sealed class CallWaits(KeyspaceData data, CallCounts counts, JournalLog journal)
 {
     /// <summary>How many there are.</summary>
     public CallCounts Counts { get; } = counts;
 
     /// <summary>Writes that wait for memory.</summary>
     public MemoryWaits Memory { get; } = new(data, journal);
-
-    /// <summary>Calls that wait for memory for large values or elements.</summary>
-    public LargeLoadQueue LargeLoads { get; } = new(() => Limits.WorkingBytes(data.Memory.BytesMax), counts, time);
 
     /// <summary>Writes that wait for peers.</summary>
     public BacklogWaits Backlog { get; } = new(journal);

@@ -68,23 +68,19 @@ internal sealed class ColdNeeds
     /// <summary>A collection of which something is missing.</summary>
     public KeyEntry? Collection => _elementPages.Count > 0 ? _elementPages[0].Entry : _elements.Count > 0 ? _elements[0].Entry : null;
 
-    /// <summary>An estimate of the missing values and elements that are each larger than <see cref="SupplyBudget.FreeBytes"/>.
-    /// They cannot be loaded in part, so an allowance does not limit them.</summary>
-    public long LargePayloadBytes { get; private set; }
-
     private bool HasNoData =>
         _keys.Count == 0 && _elements.Count == 0 && _elementPages.Count == 0 && _values.Count == 0 && KeyPage is null;
 
     /// <summary>Limits the memory of the misses that one run notes. The next run finds the others again.</summary>
     public Func<long>? BytesMax { private get; set; }
 
-    public void Add(in ColdKey key) => Note(_keys, key, key.Name, payloadBytes: 0);
+    public void Add(in ColdKey key) => Note(_keys, key, key.Name);
 
-    public void Add(in ColdElement element) => Note(_elements, element, element.Suffix, element.Elements.AverageBytes);
+    public void Add(in ColdElement element) => Note(_elements, element, element.Suffix);
 
-    public void Add(ElementPageRequest page) => Note(_elementPages, page, page.Bound, page.Elements.AverageBytes);
+    public void Add(ElementPageRequest page) => Note(_elementPages, page, page.Bound);
 
-    public void Add(in ColdValue value) => Note(_values, value, [], value.Value is null ? value.Entry.Value.PagedBytes : 0);
+    public void Add(in ColdValue value) => Note(_values, value, []);
 
     public void Add(KeyName unleased) => _unleased.Add(unleased);
 
@@ -137,12 +133,11 @@ internal sealed class ColdNeeds
             Survey = null;
             (ForwardTo, ForwardNode) = (null, 0);
             Shards = 0;
-            LargePayloadBytes = 0;
             IsOfThread = IsOutOfReach = IsFractured = false;
         }
     }
 
-    /// <summary>Makes the request for a parked call, which from now on pins the keys that it asks parts of; the locks of
+    /// <summary>Makes the request for a parked call, which from now on pins the collections that it asks parts of; the locks of
     /// the call's shards are held.</summary>
     public ColdRequest For(CallTicket ticket)
     {
@@ -158,23 +153,17 @@ internal sealed class ColdNeeds
             ticket.Supplies.Pin(page);
         }
 
-        foreach (ColdValue value in _values)
-        {
-            ticket.Supplies.Pin(value.Entry);
-        }
-
         return new ColdRequest(
             ticket.ResumeHere, ticket.Supplies, [.. _keys], KeyPage, [.. _elements], [.. _elementPages], [.. _values]);
     }
 
-    private void Note<T>(List<T> misses, T miss, byte[] name, long payloadBytes)
+    private void Note<T>(List<T> misses, T miss, byte[] name)
     {
         _bytes = HasNoData ? 0 : _bytes;
         if (BytesMax is null || _bytes <= BytesMax())
         {
             misses.Add(miss);
             _bytes += CallSupplies.ItemBytes + name.Length;
-            LargePayloadBytes += payloadBytes > SupplyBudget.FreeBytes ? payloadBytes : 0;
         }
     }
 }

@@ -12,9 +12,6 @@ namespace Marekvs.Storage.Engine.Execution;
 /// whatever memory lacks. The call runs like a long script: on a pool thread, with other calls parked behind it.</remarks>
 internal sealed class DirectReads(EngineCall call, KeyspaceData data, ColdReader reader)
 {
-    /// <summary>A shorter replaced value stays in its undo step.</summary>
-    private const int ReleasedBytesMin = 1024;
-
     /// <summary>Pages are searched linearly.</summary>
     private const int PagesMax = 16;
 
@@ -49,7 +46,7 @@ internal sealed class DirectReads(EngineCall call, KeyspaceData data, ColdReader
     /// <returns>True if it reads directly from now on, and can be retried at once.</returns>
     public bool TryStart(CallSupplies supplies)
     {
-        supplies.ChargeTo(data.Supplies);
+        supplies.IsInUse = true;
         bool starts = supplies.IsExhausted;
         supplies.ReadsDirectly |= starts;
         supplies.Allowance = supplies.ReadsDirectly ? _writeAllowance : Allowance;
@@ -150,38 +147,6 @@ internal sealed class DirectReads(EngineCall call, KeyspaceData data, ColdReader
         KeyEntry entry = reader.Load(new ColdKey(key.Hash, key.Partition, name).HeadOnly(), supplies: null, mayEvict: false);
         _loaded.Add(entry.Cost);
         return entry;
-    }
-
-    /// <summary>To be called before a key is deleted or overwritten.</summary>
-    /// <returns>The argument for <see cref="EndReplacing"/>, or null if the old content has to be kept.</returns>
-    public int? BeginReplacing(KeyEntry entry) =>
-        IsActive && entry is { MayGo: true, HasContent: true, IsDropped: false, Elements: not { IsPaged: true }, Cost: > ReleasedBytesMin } &&
-        call.Footprint.Snapshot is null ? call.Effects.Steps.Count : null;
-
-    public void EndReplacing(KeyEntry entry, int? firstStep)
-    {
-        if (firstStep is int first && entry.IsTouched)
-        {
-            ReleaseReplaced(entry, first);
-        }
-    }
-
-    /// <summary>Frees the old content of a key. The store has it, so a rollback unloads the key instead of restoring it.</summary>
-    private void ReleaseReplaced(KeyEntry entry, int firstStep)
-    {
-        call.OnTakeBack(() => data.ShardOf(entry.Partition).Drop(entry));
-        for (int i = firstStep; i < call.Effects.Steps.Count; i++)
-        {
-            ref UndoStep step = ref call.Effects.Steps[i];
-            if (step is { Kind: UndoKind.Value, SavedAt: < 0, State.Payload: not null })
-            {
-                (step.State.Cell, step.State.Payload, step.State.Length) = (null, [], 0);
-            }
-            else if (step.Kind == UndoKind.Emptied)
-            {
-                step.Content = step.Content! with { Tree = new ElementTree() };
-            }
-        }
     }
 
     private Cache MakeRoom(long bytes)

@@ -719,17 +719,14 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
             return _elements.Put(entry, kind, element, payload, options);
         }
 
-        int? firstStep = Direct.BeginReplacing(entry);
         if (entry.Elements is { } elements && (elements.IsVisible || entry.HasDoubtedDeadline))
         {
             _elements.Clear(entry);
         }
 
-        bool isNew = GlanceUse == GlanceUse.Replace && key.Handle is AbsentKey { Replaced: { } replaced } && entry.Value.IsEmpty
+        return GlanceUse == GlanceUse.Replace && key.Handle is AbsentKey { Replaced: { } replaced } && entry.Value.IsEmpty
             ? _values.Replace(entry, kind, RecordState.From(replaced), payload, options)
             : _values.Put(entry, kind, payload, options);
-        Direct.EndReplacing(entry, firstStep);
-        return isNew;
     }
 
     public override bool TryPatch(Key key, RecordKind kind, int offset, ReadOnlySpan<byte> bytes, PatchKind meaning)
@@ -830,9 +827,7 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
         }
 
         bool existed = !_moment.IsPast(entry.Deadline) && !entry.IsHollow;
-        int? firstStep = Direct.BeginReplacing(entry);
         Expiry.DeleteExpired(entry);
-        Direct.EndReplacing(entry, firstStep);
         return existed;
     }
 

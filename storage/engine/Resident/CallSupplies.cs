@@ -15,11 +15,10 @@ internal sealed class CallSupplies
     private readonly List<ElementPin> _pins = [];
     private readonly List<Collection> _scanned = [];
     private (KeyEntry? Entry, long Version) _missed;
-    private SupplyBudget? _budget;
     private bool _isReleased;
 
-    /// <summary>Whether there is anything to let go.</summary>
-    public bool IsInUse { get; private set; }
+    /// <summary>Whether a command has used them, so that the next one needs new ones.</summary>
+    public bool IsInUse { get; set; }
 
     /// <summary>How often the store was read for the call.</summary>
     public int Misses { get; set; }
@@ -31,23 +30,12 @@ internal sealed class CallSupplies
     public int LostRaces { get; private set; }
 
     /// <summary>The memory of what was loaded for the call.</summary>
-    public long Bytes
-    {
-        get;
-        set
-        {
-            lock (_lock)
-            {
-                _budget?.Count(field, value);
-                field = value;
-            }
-        }
-    }
+    public long Bytes { get; set; }
 
     /// <summary>The value of <see cref="Bytes"/> at which readers leave the rest of a request unread.</summary>
     public long Allowance { get; set; } = long.MaxValue;
 
-    public bool IsExhausted => Bytes >= Allowance || (Bytes > SupplyBudget.FreeBytes && !ReadsDirectly && _budget is { IsSpent: true });
+    public bool IsExhausted => Bytes >= Allowance;
 
     /// <summary>Whether the call has exhausted its allowance, and reads the store itself.</summary>
     public bool ReadsDirectly { get; set; }
@@ -63,19 +51,6 @@ internal sealed class CallSupplies
 
     /// <summary>Where draws from paged collections look for elements.</summary>
     public DrawWindowCache DrawWindows { get; } = new();
-
-    /// <summary>Counts what is loaded towards the budget of all calls, until it is released.</summary>
-    public void ChargeTo(SupplyBudget budget)
-    {
-        lock (_lock)
-        {
-            if (_budget is null && !_isReleased)
-            {
-                budget.Count(0, Bytes);
-                (_budget, IsInUse) = (budget, true);
-            }
-        }
-    }
 
     /// <summary>Counts <see cref="LostRaces"/>; the lock of the key is held.</summary>
     public void NoteMiss(KeyEntry entry)
@@ -163,8 +138,16 @@ internal sealed class CallSupplies
     {
         lock (_lock)
         {
-            _budget?.Count(Bytes, 0);
-            (_budget, _isReleased) = (null, true);
+            _isReleased = true;
+            Unpin();
+        }
+    }
+
+    /// <summary>Lets go of what was loaded so far.</summary>
+    public void Unpin()
+    {
+        lock (_lock)
+        {
             foreach (KeyEntry entry in _entries)
             {
                 Interlocked.Decrement(ref entry.Pins);
@@ -185,6 +168,7 @@ internal sealed class CallSupplies
             _entries.Clear();
             _pins.Clear();
             _scanned.Clear();
+            Bytes = 0;
         }
     }
 }

@@ -13,6 +13,8 @@ namespace Marekvs.Storage.Engine.Resident;
 /// Brings data from the store into memory on threads of its own, so that no thread that serves sockets ever waits for
 /// a disk. A request belongs to a parked call, which runs again when all it asked for is there.
 /// </summary>
+/// <remarks>A call that has missed before is served first, because it pins what it has loaded. So about one call per
+/// thread holds data, however many wait.</remarks>
 internal sealed class ColdReader : IDisposable, IAsyncDisposable
 {
     private readonly KeyspaceData _data;
@@ -22,6 +24,7 @@ internal sealed class ColdReader : IDisposable, IAsyncDisposable
     private readonly CollectionPromotion _promotion;
     private readonly CallCounts _counts;
     private readonly BlockingCollection<Action> _requests = [];
+    private readonly ConcurrentQueue<Action> _followUps = [];
     private readonly int _threadCount;
     private readonly bool _isInline;
     private Thread[] _threads = [];
@@ -81,7 +84,13 @@ internal sealed class ColdReader : IDisposable, IAsyncDisposable
     /// <param name="next">The keys of the commands behind it. A failure to read those does not fail the call.</param>
     public void Ask(ColdRequest request, List<byte[]> next)
     {
-        if (next.Count == 0)
+        if (request.Supplies.Misses > 1 && !_isInline)
+        {
+            // The empty request wakes a thread if all are idle.
+            _followUps.Enqueue(Defer(request));
+            Post(static () => { });
+        }
+        else if (next.Count == 0)
         {
             Post(Defer(request));
         }
@@ -350,6 +359,10 @@ internal sealed class ColdReader : IDisposable, IAsyncDisposable
         foreach (Action request in _requests.GetConsumingEnumerable())
         {
             request();
+            while (_followUps.TryDequeue(out Action? followUp))
+            {
+                followUp();
+            }
         }
     }
 
@@ -497,6 +510,9 @@ internal sealed class ColdReader : IDisposable, IAsyncDisposable
 
         for (int i = 0; i < request.Values.Length && !request.Supplies.IsExhausted; i++)
         {
+            // A pin on the key of a queued request would also keep the value that another call has loaded.
+            request.Supplies.Pin(request.Values[i].Entry);
+
             // The read-ahead doubles with each miss.
             request.Supplies.Bytes += CallSupplies.ItemBytes + ValueLoader.Load(_data, request.Values[i], request.Supplies.Bytes, mayEvict);
         }

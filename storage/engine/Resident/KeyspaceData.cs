@@ -35,7 +35,6 @@ internal sealed class KeyspaceData
         Runs = RunRules.For(types, residentElementsMax);
         Shards = [.. Enumerable.Range(0, shards).Select(index => new Shard(index, Partitions, Indexes, types, _hashSeed, residentElementsMax))];
         Memory = new MemoryBound(this, memoryMax);
-        Supplies = new SupplyBudget(() => Memory.BytesMax);
         Packing = new KeyPacking(this);
         Garbage = new GarbageQueue(times);
         Resident = new ResidentKeys(this, clock, times);
@@ -67,8 +66,6 @@ internal sealed class KeyspaceData
 
     /// <summary>Keeps them within their bound.</summary>
     public MemoryBound Memory { get; }
-
-    public SupplyBudget Supplies { get; }
 
     public LateDeadlines LateDeadlines { get; } = new();
 

@@ -76,7 +76,11 @@ internal static class ValueLoader
         }
 
         long bytes = (long)indexes.Length * Limits.ValuePageBytes;
-        new HeapMeter(data.Room).Add(2 * bytes);
+        if (bytes >= HeapRoom.AskFrom)
+        {
+            data.Room.Take(bytes);
+        }
+
         byte[]?[] rows = Array.ConvertAll(indexes, index => data.ValuePages.Read(StoredName.SpaceOf(entry.Name), value.Home, value.Id, index));
         lock (shard.Lock)
         {
