@@ -6,17 +6,15 @@ namespace Marekvs.Abstractions.Records;
 /// <param name="call">The call.</param>
 public sealed class Operands(KeyspaceCall call) : IDisposable
 {
-    /// <summary>The memory of an element that waits to be sorted, besides its name.</summary>
-    private const int SortedElementBytes = 64;
+    /// <summary>How far a cursor reads ahead in an intermediate result.</summary>
+    private const int ReadAheadBytes = 16 * 1024;
 
     private readonly long _groupBytes = call.WorkingBytes / 2;
     private long _heldBytes;
     private int _opened;
-    private List<(ulong Position, byte[] Name)>? _unsorted;
-    private long _unsortedBytes;
-    private List<Operand>? _sorted;
-    private RunFile? _reading;
-    private RunFile? _writing;
+    private ExternalSort<ScoredElement>? _sort;
+    private SortedRuns<ScoredElement>? _reading;
+    private SortedRuns<ScoredElement>? _writing;
 
     /// <summary>For code that is given only a key.</summary>
     /// <param name="key">Any key of the call.</param>
@@ -98,20 +96,28 @@ public sealed class Operands(KeyspaceCall call) : IDisposable
     public void AddToSort(ulong position, byte[] name)
     {
         ArgumentNullException.ThrowIfNull(name);
-        (_unsorted ??= []).Add((position, name));
-        _unsortedBytes += SortedElementBytes + name.Length;
-        if (_unsortedBytes > _groupBytes)
+        _sort ??= new(ScoredElement.Compare, wanted: long.MaxValue, _groupBytes, call.CreateScratchFile);
+        try
         {
-            (_sorted ??= []).Add(Spill(SortedElements.Sort(_unsorted), group: []));
-            (_unsorted, _unsortedBytes) = (null, 0);
+            _sort.Add(new ScoredElement(position, Score: 0, name));
+        }
+        catch (IOException e)
+        {
+            throw SortedElements.Failure(e);
         }
     }
 
     /// <summary>Walks the elements that were added, in order and without duplicates. This is an external merge sort, and can be run once.</summary>
     public ElementCursor Sort()
     {
-        EndPass();
-        return Union([.. _sorted ?? [], new Operand(() => SortedElements.Sort(_unsorted ?? []), _unsorted?.Count ?? 0, heldBytes: 0)]);
+        try
+        {
+            return Union([new Operand(() => new SortedElements(_sort?.Complete() ?? []), count: 0, heldBytes: 0)]);
+        }
+        catch (IOException e)
+        {
+            throw SortedElements.Failure(e);
+        }
     }
 
     /// <summary>Deletes the scratch files.</summary>
@@ -119,6 +125,7 @@ public sealed class Operands(KeyspaceCall call) : IDisposable
     {
         _reading?.Dispose();
         _writing?.Dispose();
+        _sort?.Dispose();
     }
 
     /// <summary>The size of the next group. It has at least two operands, so that each pass makes progress.</summary>
@@ -139,9 +146,26 @@ public sealed class Operands(KeyspaceCall call) : IDisposable
 
     private Operand Spill(ScoredCursor result, Operand[] group)
     {
-        Operand run = (_writing ??= new RunFile(call)).Append(result);
-        Array.ForEach(group, static operand => operand.Release());
-        return run;
+        try
+        {
+            SortedRuns<ScoredElement> file = _writing ??= new(call.CreateScratchFile());
+            SortedRuns<ScoredElement>.Run run = file.Add(Copy());
+            Array.ForEach(group, static operand => operand.Release());
+            return new Operand(
+                () => new SortedElements(file.Read(run, ReadAheadBytes)), run.Count, ReadAheadBytes + run.HeadBytes);
+        }
+        catch (IOException e)
+        {
+            throw SortedElements.Failure(e);
+        }
+
+        IEnumerable<ScoredElement> Copy()
+        {
+            while (result.MoveNext())
+            {
+                yield return new ScoredElement(result.Position, result.Score, result.Element.ToArray());
+            }
+        }
     }
 
     private void EndPass()

@@ -1,24 +1,33 @@
+using Marekvs.Abstractions.Storage;
+
 namespace Marekvs.Abstractions.Records;
 
-/// <summary>Walks a sorted list of elements in memory.</summary>
-internal sealed class SortedElements(List<(ulong Position, byte[] Name)> elements) : ScoredCursor
+/// <summary>Walks a sorted sequence of elements, which may be read from a scratch file.</summary>
+internal sealed class SortedElements(IEnumerable<ScoredElement> elements) : ScoredCursor
 {
-    private int _next;
+    private readonly IEnumerator<ScoredElement> _walk = elements.GetEnumerator();
 
     public static SortedElements None { get; } = new([]);
 
-    public override ReadOnlySpan<byte> Element => elements[_next - 1].Name;
+    public override ReadOnlySpan<byte> Element => _walk.Current.Name;
 
-    public override ulong Position => elements[_next - 1].Position;
+    public override ulong Position => _walk.Current.Position;
 
-    public override double Score => 0;
+    public override double Score => _walk.Current.Score;
 
-    public static SortedElements Sort(List<(ulong Position, byte[] Name)> elements)
+    /// <summary>The failure of a scratch file as an exception that the client gets as an error reply.</summary>
+    public static StorageException Failure(IOException cause) =>
+        new($"A temporary file failed: {cause.Message}", cause);
+
+    public override bool MoveNext()
     {
-        elements.Sort(static (left, right) =>
-            left.Position != right.Position ? left.Position.CompareTo(right.Position) : left.Name.AsSpan().SequenceCompareTo(right.Name));
-        return new SortedElements(elements);
+        try
+        {
+            return _walk.MoveNext();
+        }
+        catch (IOException e)
+        {
+            throw Failure(e);
+        }
     }
-
-    public override bool MoveNext() => _next < elements.Count && ++_next > 0;
 }

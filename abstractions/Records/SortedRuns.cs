@@ -15,7 +15,7 @@ internal sealed class SortedRuns<T>(Stream file) : IDisposable
     private long _end;
 
     /// <param name="sorted">It may read other runs meanwhile.</param>
-    internal void Add(IEnumerable<T> sorted)
+    internal Run Add(IEnumerable<T> sorted)
     {
         (long offset, long count, long largest) = (_end, 0, 0);
         Span<byte> length = stackalloc byte[sizeof(int)];
@@ -36,7 +36,9 @@ internal sealed class SortedRuns<T>(Stream file) : IDisposable
 
         _item.Clear();
         file.Flush();
-        _runs.Enqueue(new Run(offset, count, RunBytes + largest));
+        var run = new Run(offset, count, RunBytes + largest);
+        _runs.Enqueue(run);
+        return run;
     }
 
     /// <summary>Yields the first items of all runs, and reads about <paramref name="bytesMax"/> ahead. A merge holds an item of each of its
@@ -59,6 +61,29 @@ internal sealed class SortedRuns<T>(Stream file) : IDisposable
         return Merge([.. _runs], order, count, bytesMax);
     }
 
+    /// <summary>Yields the items of one run, and reads about <paramref name="batchBytes"/> ahead.</summary>
+    internal IEnumerable<T> Read(Run run, long batchBytes)
+    {
+        (long offset, long count) = (run.Offset, run.Count);
+        var batch = new Queue<T>();
+        while (count > 0)
+        {
+            file.Position = offset;
+            for (long bytes = 0; count > 0 && bytes <= batchBytes; count--)
+            {
+                T item = ReadItem();
+                batch.Enqueue(item);
+                bytes += item.Bytes;
+            }
+
+            offset = file.Position;
+            while (batch.TryDequeue(out T? item))
+            {
+                yield return item;
+            }
+        }
+    }
+
     public void Dispose()
     {
         try
@@ -74,7 +99,7 @@ internal sealed class SortedRuns<T>(Stream file) : IDisposable
     private IEnumerable<T> Merge(List<Run> runs, Comparison<T> order, long count, long bytesMax)
     {
         var heads = new PriorityQueue<IEnumerator<T>, T>(Comparer<T>.Create(order));
-        runs.ForEach(run => Advance(Read(run.Offset, run.Count, bytesMax / runs.Count)));
+        runs.ForEach(run => Advance(Read(run, bytesMax / runs.Count).GetEnumerator()));
         for (; count > 0 && heads.TryDequeue(out IEnumerator<T>? run, out T? item); count--)
         {
             yield return item;
@@ -100,26 +125,6 @@ internal sealed class SortedRuns<T>(Stream file) : IDisposable
         return T.Read(ref reader);
     }
 
-    private IEnumerator<T> Read(long offset, long count, long batchBytes)
-    {
-        var batch = new Queue<T>();
-        while (count > 0)
-        {
-            file.Position = offset;
-            for (long bytes = 0; count > 0 && bytes <= batchBytes; count--)
-            {
-                T item = ReadItem();
-                batch.Enqueue(item);
-                bytes += item.Bytes;
-            }
-
-            offset = file.Position;
-            while (batch.TryDequeue(out T? item))
-            {
-                yield return item;
-            }
-        }
-    }
-
-    private readonly record struct Run(long Offset, long Count, long HeadBytes);
+    /// <summary>Its head bytes are the memory that a reader needs at least.</summary>
+    internal readonly record struct Run(long Offset, long Count, long HeadBytes);
 }

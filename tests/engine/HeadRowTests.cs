@@ -105,17 +105,18 @@ public sealed class HeadRowTests : IAsyncDisposable
         "*3\r\n+OK\r\n*1\r\n$1\r\nk\r\n$1\r\nk\r\n", _runner.Connection.RunTransaction([["SET", "k", "v"], ["KEYS", "*"], ["RANDOMKEY"]]));
 
     [TestMethod]
-    public void DeferredHeads_ComeBySpaceAndObjectId_OverSeveralPasses()
+    public void DeferredHeads_ComeBySpaceAndObjectId_FromSeveralRuns()
     {
-        using var directory = new TemporaryDirectory();
-        using var heads = new DeferredHeads(() => File.Create(Path.Combine(directory.Path, "heads")), batchMax: 7);
+        using var heads = new ExternalSort<DeferredHead>(
+            DeferredHead.Compare, wanted: long.MaxValue, bytesMax: 1000, static () => new MemoryStream());
         foreach (int i in Enumerable.Range(0, 100).Select(i => i * 37 % 100))
         {
-            heads.Add(StoredName.Of(space: i / 50, [(byte)i]), order: (ulong)(1 + (i % 50)), new byte[i]);
+            heads.Add(new DeferredHead(StoredName.Of(space: i / 50, [(byte)i]), Home: 0, (ulong)(i % 50), new byte[i]));
         }
 
         CollectionAssert.AreEqual(
-            Enumerable.Range(0, 100).Select(i => (i, i)).ToArray(), heads.Sorted().Select(key => ((int)key.Name[^1], key.Head.Length)).ToArray());
+            Enumerable.Range(0, 100).Select(i => (i, i)).ToArray(),
+            heads.Complete().Select(key => ((int)key.Name[^1], key.Head.Length)).ToArray());
     }
 
     private async Task UnloadAfterAsync(params string[] commands)

@@ -23,6 +23,7 @@ public sealed class KeyspaceSnapshot : IDataSnapshot
     private readonly Func<byte[], ulong> _hashOf;
     private readonly Predicate<CollectionRow> _isPaged;
     private readonly int[] _spaces;
+    private readonly long _sortBytes;
     private readonly PartitionSet _partitions;
     private readonly (long Keys, long KeysWithDeadline)[] _sizes;
     private readonly Dictionary<byte[], SnapshotDoubt> _doubts = new(BytesComparer.Instance);
@@ -42,7 +43,7 @@ public sealed class KeyspaceSnapshot : IDataSnapshot
         (_types, _time, _spaces, Passed) = (data.Types, time, data.Databases.Spaces, context.Times.Read().Passed);
         _hashOf = name => data.HashOf(name);
         _isPaged = row => data.PagesEagerly || data.NeedsPaging(row.Elements, row.PayloadBytes);
-        _partitions = partitions;
+        (_partitions, _sortBytes) = (partitions, data.Memory.WorkingBytes / 2);
         _sizes = partitions.IsAll ? Array.ConvertAll(_spaces, space => context.Presence.Count(data, space)) : [];
         foreach ((KeyEntry entry, _) in data.Tombstones.All())
         {
@@ -88,8 +89,7 @@ public sealed class KeyspaceSnapshot : IDataSnapshot
     {
         using var records = new SnapshotRecords(openScratch);
         var call = new SnapshotCall(_types, records, openScratch, _time);
-        using var deferred = new DeferredHeads(openScratch);
-        using var moved = new DeferredHeads(openScratch);
+        using ExternalSort<DeferredHead> deferred = NewSort(), moved = NewSort();
         var row = new RecordWriter();
         while (_heads!.MoveNext([]))
         {
@@ -100,18 +100,21 @@ public sealed class KeyspaceSnapshot : IDataSnapshot
             }
         }
 
-        foreach ((byte[] name, byte[] bytes) in moved.Sorted())
+        foreach ((byte[] name, _, _, byte[] bytes) in moved.Complete())
         {
             CountRow(keepAlive, cancellation);
             Take(name, HeadRow.Read(bytes), _hashOf(name), _movedValues!);
         }
 
-        foreach ((byte[] name, byte[] bytes) in deferred.Sorted())
+        foreach ((byte[] name, _, _, byte[] bytes) in deferred.Complete())
         {
             HeadRow head = HeadRow.Read(bytes);
             Fill(call, name, head, ValueOf(head), ReadElements(StorageKeys.Element(StoredName.SpaceOf(name), head.ObjectId, [])));
             Emit(call, receive);
         }
+
+        ExternalSort<DeferredHead> NewSort() =>
+            new(DeferredHead.Compare, wanted: long.MaxValue, _sortBytes, () => ScratchFiles.Buffer(openScratch()));
 
         IEnumerable<StoredElement> ReadElements(byte[] prefix)
         {
@@ -130,7 +133,7 @@ public sealed class KeyspaceSnapshot : IDataSnapshot
             {
                 Invariant.That(pages != _movedValues, "deferred values come in the order of their rows");
                 head.Write(row);
-                moved.Add(name, new UInt128(shown.Home, shown.Id), row.Written);
+                moved.Add(new DeferredHead(name, shown.Home, shown.Id, row.ToArray()));
                 return;
             }
 
@@ -150,7 +153,7 @@ public sealed class KeyspaceSnapshot : IDataSnapshot
             }
 
             head.Write(row);
-            deferred.Add(name, head.ObjectId, row.Written);
+            deferred.Add(new DeferredHead(name, Home: 0, head.ObjectId, row.ToArray()));
         }
     }
 
