@@ -29,7 +29,6 @@ internal sealed class Upkeep : IDisposable
     private readonly BackgroundRounds _checkpoints;
     private readonly BackgroundRounds _flushes;
     private readonly QuietCollection _collection;
-    private readonly GrowthCollection _growth = new();
     private ITimer? _tick;
     private long _tickedEnd;
     private bool _isQuiet;
@@ -112,7 +111,6 @@ internal sealed class Upkeep : IDisposable
     {
         _collection.Look(isBusy: IsExpiryBehind);
         SetPace();
-        _growth.Look(_data.EntryBytes);
         _ = _flushes.RunAsync();
         _ = RunUpkeepAsync();
         _ = CheckpointIfDueAsync();
