@@ -140,6 +140,12 @@ internal sealed class MemoryWaits(KeyspaceData data, JournalLog journal)
 
     private ExecuteOutcome Park(CallTicket ticket)
     {
+        if (ticket.Supplies.Bytes >= HeapRoom.AskFrom)
+        {
+            // Any number of writes may wait, and the checkpoint could not unload what they pin.
+            ticket.Supplies.Unpin();
+        }
+
         ticket.Park();
         ticket.HasWaitedForMemory = ticket.AwaitsCheckpoint = true;
         lock (_waiting)
