@@ -149,7 +149,7 @@ public sealed class Operands(KeyspaceCall call) : IDisposable
         try
         {
             SortedRuns<ScoredElement> file = _writing ??= new(call.CreateScratchFile());
-            SortedRuns<ScoredElement>.Run run = file.Add(Copy());
+            SortedRuns<ScoredElement>.Run run = file.Add(Copy(result));
             Array.ForEach(group, static operand => operand.Release());
             return new Operand(
                 () => new SortedElements(file.Read(run, ReadAheadBytes)), run.Count, ReadAheadBytes + run.HeadBytes);
@@ -159,7 +159,8 @@ public sealed class Operands(KeyspaceCall call) : IDisposable
             throw SortedElements.Failure(e);
         }
 
-        IEnumerable<ScoredElement> Copy()
+        // Static, or the operand would keep the cursor and its keys.
+        static IEnumerable<ScoredElement> Copy(ScoredCursor result)
         {
             while (result.MoveNext())
             {

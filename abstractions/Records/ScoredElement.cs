@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using Marekvs.Abstractions.Crdt;
 
 namespace Marekvs.Abstractions.Records;
@@ -17,13 +18,13 @@ internal readonly record struct ScoredElement(ulong Position, double Score, byte
 
     public static ScoredElement Read(ref RecordReader reader) => new(
         reader.ReadUInt64(),
-        BitConverter.UInt64BitsToDouble(reader.ReadUInt64()),
+        BinaryPrimitives.ReadDoubleLittleEndian(reader.ReadBytes(sizeof(double))),
         reader.ReadBytes(reader.ReadLength()).ToArray());
 
     public void Write(RecordWriter writer)
     {
         writer.WriteUInt64(Position);
-        writer.WriteUInt64(BitConverter.DoubleToUInt64Bits(Score));
+        BinaryPrimitives.WriteDoubleLittleEndian(writer.Reserve(sizeof(double)), Score);
         writer.WriteLength(Name.Length);
         writer.WriteBytes(Name);
     }

@@ -10,8 +10,8 @@ internal sealed class SortedRuns<T>(Stream file) : IDisposable
     /// <summary>The reader of a run, and its place in the heap.</summary>
     private const int RunBytes = 256;
 
-    private readonly RecordWriter _item = new();
     private readonly Queue<Run> _runs = [];
+    private RecordWriter _item = new();
     private long _end;
 
     /// <param name="sorted">It may read other runs meanwhile.</param>
@@ -86,6 +86,8 @@ internal sealed class SortedRuns<T>(Stream file) : IDisposable
 
     public void Dispose()
     {
+        // The operands of finished passes still refer to their files.
+        _item = new RecordWriter(capacity: 0);
         try
         {
             file.Dispose();
