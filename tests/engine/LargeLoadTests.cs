@@ -19,13 +19,12 @@ public sealed class LargeLoadTests : IAsyncDisposable
 
     private readonly KeyspaceRunner _runner = new(
         new RunnerSettings(MemoryMax: 4 * ValueBytes, SegmentBytes: 4 << 20) { RunsInline = true },
-        new SortedStore(), new StreamsModule());
+        new SortedStore(), new StreamsModule(), new StringsModule());
 
     public ValueTask DisposeAsync() => _runner.DisposeAsync();
 
     [TestMethod]
     [DataRow("SET #", "MGET #")]
-    [DataRow("SET #", "GETEX # EX 100")]
     [DataRow("SET #", "STEPS GET #")]
     [DataRow("HSET # f", "HGET # f")]
     [DataRow("RPUSH #", "LINDEX # 0")]
@@ -51,6 +50,27 @@ public sealed class LargeLoadTests : IAsyncDisposable
 
         Assert.IsLessThanOrEqualTo(1, holdersMax);
         Assert.IsTrue(calls.All(static call => call.Reply.EndsWith(Resp.Bulk(Value), StringComparison.Ordinal)));
+    }
+
+    [TestMethod]
+    public async Task Writes_ThatWaitForACheckpoint_HoldNoLargeValue()
+    {
+        await StoreAsync(_runner, "SET #", Value);
+        SteppedCall[] calls = [.. Enumerable.Range(0, Keys).Select(i => Miss($"GETEX k{i} EX 100"))];
+
+        int waits = 0;
+        List<SteppedCall> parked = [.. calls];
+        for (int round = 0; round < 10 * Keys && parked.Count > 0; round++)
+        {
+            parked.RemoveAll(TryStep);
+            SteppedCall[] waiting = [.. parked.Where(static call => call.Ticket.AwaitsCheckpoint)];
+            Assert.IsLessThan(ValueBytes, waiting.Sum(static call => call.LoadedBytes));
+            waits += waiting.Length;
+            await _runner.Keyspace.TickAsync();
+        }
+
+        Assert.IsGreaterThan(0, waits);
+        Assert.IsTrue(calls.All(static call => call.Reply == Resp.Bulk(Value)));
     }
 
     [TestMethod]
