@@ -19,7 +19,7 @@ internal sealed class QuietCollection(KeyspaceData data, JournalLog journal, Che
     /// <summary>Packing so many keys leaves about 10 MB of garbage.</summary>
     private const long PackCountMin = 20_000;
 
-    /// <summary>Keys on the heap have left garbage once their size has changed by this much, and by a quarter.</summary>
+    /// <summary>Keys on the heap leave garbage when their size changes by this much, and by a quarter.</summary>
     private const long GrowthBytesMin = 2L * 1024 * 1024;
 
     /// <summary>A heap with more bytes of keys, or with more keys, takes too long to compact.</summary>

@@ -35,7 +35,8 @@ public sealed class LargeLoadTests : IAsyncDisposable
             new RunnerSettings(MemoryMax: 4 * ValueBytes, SegmentBytes: 4 << 20) { ReaderThreads = 1 },
             store, new StringsModule(), new HashesModule(), new ListsModule(), new StepsModule());
         await StoreAsync(runner, write, Value);
-        SteppedCall[] calls = [.. Enumerable.Range(0, 2 * Keys).Select(i => new SteppedCall(runner, ForKey(read, i % Keys)))];
+        SteppedCall[] calls =
+            [.. Enumerable.Range(0, 2 * Keys).Select(i => new SteppedCall(runner, ForKey(read, i % Keys)))];
         var gate = new TaskCompletionSource();
         int holdersMax = 0;
         store.BeforeGet = () =>

@@ -26,7 +26,7 @@ internal sealed class SteppedCall(KeyspaceRunner runner, string line)
     public bool TryRun() => runner.Keyspace.Execute(
         runner.Modules.Find(_args)!, CommandLine.ToArgs(CommandLine.ToBytes(_args)), _connection, _writer, _connection.Ticket) == ExecuteOutcome.Done;
 
-    /// <summary>Runs it to its end. As with a node's connection, the reader thread runs it again after a miss.</summary>
+    /// <summary>Runs it to its end. As in a node, the reader thread runs it again after a miss.</summary>
     public async Task RunAsync()
     {
         while (!TryRun())

@@ -137,8 +137,8 @@ internal sealed class ColdNeeds
         }
     }
 
-    /// <summary>Makes the request for a parked call, which from now on pins the collections that it asks parts of; the locks of
-    /// the call's shards are held.</summary>
+    /// <summary>Makes the request for a parked call, which from now on pins the collections that it asks parts of;
+    /// the locks of the call's shards are held.</summary>
     public ColdRequest For(CallTicket ticket)
     {
         ticket.Supplies.Misses++;
