@@ -138,7 +138,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         _notifications = new Notifications(options.EventSink, options.SubkeySink, types, presence);
         _tombstones = new Tombstones(_data, _context, _reader);
         _refusals = new WriteRefusals(journal, _data.Loads);
-        _waits = new CallWaits(_data, counts, journal, time);
+        _waits = new CallWaits(_data, counts, journal);
         var locks = _locks = new ShardLocks(_data.Shards);
         EngineCall[] calls =
         [
@@ -224,7 +224,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         // Background work.
         var upkeep = new Upkeep(_data, _context, journal);
         var cache = new StoreCache(_data, store, _runner);
-        _collection = new QuietCollection(_data, journal, _rounds, options.Process, time);
+        _collection = new QuietCollection(_data, journal, _rounds, time);
         jobs.Trims.Add(_trims.SweepAll);
         jobs.Flushes.Add(flushes.SweepAll);
         jobs.Maintenance
@@ -245,14 +245,11 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         jobs.ForcedCheckpoints.Add(ForceCheckpointAsync);
         if (options.BackgroundWork)
         {
-            var growth = new GrowthCollection();
             jobs.AddWorker(JobOptions.Periodic)
-                .Add(() => growth.Look(_data.EntryBytes))
                 .Add(() => _collection.Look(isBusy: _reaper.IsBehind))
                 .Add(() => upkeep.AdjustTicks(hasWork: _collection.IsDue || partitions.IsBusy));
         }
 
-        _data.Promotion.CollectYoung = options is { BackgroundWork: true, RunsInline: false } ? RemovalCollection.CollectOnPool : null;
         _sync = options.Sync;
         _syncer = new JournalSyncer(journal, SyncInterval);
     }
@@ -535,7 +532,6 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         {
             keyspace?._data.Jobs.StopAsync().GetAwaiter().GetResult();
             keyspace?._reader.Dispose();
-            keyspace?._data.Digests.Dispose();
             journal.Dispose();
             throw;
         }
@@ -700,7 +696,6 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         await using (_rounds.EndWithin(_options.CloseWithin).ConfigureAwait(false))
         {
             await _data.Jobs.StopAsync().ConfigureAwait(false);
-            _collection.End();
             _state.IsClosing = true;
             try
             {
@@ -722,7 +717,6 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         }
 
         await _reader.DisposeAsync().ConfigureAwait(false);
-        _data.Digests.Dispose();
         _syncer.Dispose();
         _journal.Dispose();
         _store.Dispose();

@@ -134,8 +134,6 @@ public sealed class KeyspaceOptions
     /// <summary>Asked before calls take much memory.</summary>
     internal HeapRoom Room { get; init; } = HeapRoom.OfProcess;
 
-    internal IProcessMemory Process { get; init; } = new ProcessMemory();
-
     /// <summary>Records above which a result or a delete counts as large; null to go by its size.</summary>
     internal int? LargeKeyRecords { get; init; }
 

@@ -15,7 +15,7 @@ internal sealed class KeyCopy(BuildServices services, HiddenResult result, Build
     private readonly CallSupplies _pins = new();
     private long _writtenBytes;
     private Collection? _elements;
-    private int _generation;
+    private (int Generation, int Trims) _version;
     private ulong? _valueDigest;
 
     /// <summary>The stored name of the source.</summary>
@@ -84,7 +84,8 @@ internal sealed class KeyCopy(BuildServices services, HiddenResult result, Build
         if (_elements is null && !source.Type!.IsSingle)
         {
             _pins.Pin(entry);
-            (_elements, _generation) = (entry.Elements!, entry.Elements!.Generation);
+            _elements = entry.Elements!;
+            _version = (_elements.Generation, _elements.TrimVersion);
             _elements.Writing += NoteWritten;
         }
     }
@@ -161,7 +162,7 @@ internal sealed class KeyCopy(BuildServices services, HiddenResult result, Build
     {
         Key from = call.OpenStored(Source);
         bool isFollowed = _elements is null ||
-            (EngineCall.Find(from)?.Elements == _elements && _elements.Generation == _generation &&
+            (EngineCall.Find(from)?.Elements == _elements && (_elements.Generation, _elements.TrimVersion) == _version &&
                 _writtenBytes <= services.Data.Memory.WorkingBytes);
         return isFollowed && source.Matches(from) ? from : throw new KeyChangedException();
     }

@@ -56,7 +56,7 @@ internal sealed class Collection(KeyTypeCatalog types, ElementTree? tree = null)
     private UnsummedBundle? _unsummed;
     private ulong _digestSum;
 
-    /// <summary>Gets the suffix of each element that is about to be given a record.</summary>
+    /// <summary>Gets the suffix of each element that is about to be written or removed.</summary>
     public event Action<ReadOnlySpan<byte>>? Writing;
 
     /// <summary>The elements in memory; in a paged collection its weights and ranks mean nothing.</summary>
@@ -314,10 +314,7 @@ internal sealed class Collection(KeyTypeCatalog types, ElementTree? tree = null)
     /// <param name="isQueued">What its kind says.</param>
     public void Set(ReadOnlySpan<byte> suffix, ElementTree.Position at, in RecordState state, bool isQueued = false)
     {
-        if (Writing is { } writing && !state.IsEmpty)
-        {
-            writing(suffix);
-        }
+        Writing?.Invoke(suffix);
 
         if (at.IsValid)
         {

@@ -34,14 +34,12 @@ internal sealed class KeyspaceData
         _hashSeed = (long)hashSeed;
         Types = types;
         ValuePages = new ValuePageRows(types, Objects, () => Room.PaceThread());
-        Digests = new DigestSpill(() => Scratch!.Create(), () => Memory!.BytesMax);
-        Partitions = new PartitionTable(clock, Digests);
+        Partitions = new PartitionTable(clock);
         Unswept = new UnsweptSlices(Partitions, jobs.Flushes);
         ResidentElementsMax = residentElementsMax;
         Runs = RunRules.For(types, residentElementsMax);
         Shards = [.. Enumerable.Range(0, shards).Select(index => new Shard(index, Partitions, Indexes, types, _hashSeed, residentElementsMax))];
         Memory = new MemoryBound(this, memoryMax);
-        Supplies = new SupplyBudget(() => Memory.BytesMax);
         Packing = new KeyPacking(this);
         Garbage = new GarbageQueue(times);
         Resident = new ResidentKeys(this, clock, times);
@@ -60,8 +58,6 @@ internal sealed class KeyspaceData
 
     public PartitionTable Partitions { get; }
 
-    public DigestSpill Digests { get; }
-
     public UnsweptSlices Unswept { get; }
 
     /// <summary>What the databases stand for, and how many keys each has.</summary>
@@ -78,8 +74,6 @@ internal sealed class KeyspaceData
 
     /// <summary>Keeps them within their bound.</summary>
     public MemoryBound Memory { get; }
-
-    public SupplyBudget Supplies { get; }
 
     public LateDeadlines LateDeadlines { get; } = new();
 
@@ -111,8 +105,6 @@ internal sealed class KeyspaceData
     public StoredTombstones StoredTombstones { get; }
 
     public StoredDoubts Doubts { get; }
-
-    public RemovalCollection Promotion { get; } = new();
 
     public ObjectIds Objects { get; } = new();
 
@@ -230,11 +222,6 @@ internal sealed class KeyspaceData
         }
 
         Partitions.Add(space, partition, added);
-        if (DigestSpill.IsWorthSpilling(Partitions.SliceOf(space, partition)))
-        {
-            Digests.SpillExcess(partition, Partitions.SlicesOf(partition));
-        }
-
         Databases.Add(space, partition, added);
         Shard shard = ShardOf(partition);
         shard.Keys += added.Keys;
@@ -283,12 +270,9 @@ internal sealed class KeyspaceData
             Count(space, partition, slice);
             if (!slice.IsSaved(row))
             {
-                Digests.Load(space, partition, slice);
                 SliceRows.Write(StorageKeys.Slice(space, partition), slice, batch, row);
             }
         }
-
-        Digests.SpillExcess(partition, Partitions.SlicesOf(partition));
     }
 
     /// <summary>Visits all index pages, each under its shard's lock, which is released in between.</summary>

@@ -145,7 +145,7 @@ public sealed class CounterDeleteTests
         moving.Stepped = () => peak = Math.Max(peak, node.Keyspace.Data.Tombstones.Count);
 
         cluster.Run(node, command.Replace("K", key, StringComparison.Ordinal).Replace("other", $"{{{key}}}other", StringComparison.Ordinal));
-        moving.Run(500);
+        moving.Await(() => node.Keyspace.Data.Hidden.All.Length == 0);
 
         Assert.IsLessThan(Counters / 2, peak);
         cluster.Run(node, $"DEL {key}");

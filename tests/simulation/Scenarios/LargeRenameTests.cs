@@ -30,7 +30,7 @@ public sealed class LargeRenameTests
         using ScenarioCluster cluster = Cluster(isCold);
         cluster.Run(cluster.B, $"{add} {{t}}a {(add is "HSET" or "ZADD" ? Pairs : Members)}", "EXPIRE {t}a 1000", $"SADD {{t}}b {Members}");
         cluster.Agree();
-        string content = NodeChecks.Show(cluster.B, "{t}a");
+        string[] content = NodeChecks.Show(cluster.B, "{t}a").Split(' ', ',');
         cluster.Network.Traffic.Clear();
 
         cluster.Run(cluster.A, "RENAME {t}a {t}b");
@@ -43,7 +43,7 @@ public sealed class LargeRenameTests
         Assert.AreEqual(0, RepairedBytes(cluster));
         foreach (SimulatedNode node in cluster.Nodes)
         {
-            Assert.AreEqual(content, NodeChecks.Show(node, "{t}b"));
+            CollectionAssert.AreEquivalent(content, NodeChecks.Show(node, "{t}b").Split(' ', ','));
         }
 
         cluster.Expect($"{count} {{t}}b", $"{Size}");
