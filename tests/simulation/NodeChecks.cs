@@ -77,7 +77,8 @@ internal static class NodeChecks
 
         long wrong = node.Keyspace.Statistics.DigestMismatches;
         return wrong > 0 ? $"{wrong} digests were not those of their records"
-            : Array.Exists(node.Keyspace.Data.Hidden.All, static entry => entry.HasContent || entry.Role == KeyRole.Retired) ? "a hidden key is left"
+            : Array.Find(node.Keyspace.Data.Hidden.All, static entry => entry.HasContent || entry.Role == KeyRole.Retired) is { } hidden
+            ? $"{node} keeps a hidden key: {hidden.Role} of {Encoding.Latin1.GetString(StoredName.ForClients(hidden.Name))}"
             : Tombstones(node) ?? node.Keyspace.Data.Shards.Select(shard => Derived(node.Keyspace, shard)).FirstOrDefault(f => f is not null);
     }
 

@@ -15,7 +15,7 @@ internal sealed class KeyCopy(BuildServices services, HiddenResult result, Build
     private readonly CallSupplies _pins = new();
     private long _writtenBytes;
     private Collection? _elements;
-    private (int Generation, int Trims) _version;
+    private int _generation;
     private ulong? _valueDigest;
 
     /// <summary>The stored name of the source.</summary>
@@ -46,8 +46,10 @@ internal sealed class KeyCopy(BuildServices services, HiddenResult result, Build
     /// <returns>The source's expiry time.</returns>
     public long Complete(EngineCall call, Key to)
     {
+        // Reading the digest also waits until a peer's trim is swept.
         Key from = OpenUnchanged(call);
-        if (deletesSource && _valueDigest is { } digest && call.DigestOf(from) != digest)
+        ulong current = call.DigestOf(from);
+        if (deletesSource && _valueDigest is { } digest && current != digest)
         {
             // A peer has patched a part that may have been copied already.
             throw new KeyChangedException();
@@ -84,8 +86,7 @@ internal sealed class KeyCopy(BuildServices services, HiddenResult result, Build
         if (_elements is null && !source.Type!.IsSingle)
         {
             _pins.Pin(entry);
-            _elements = entry.Elements!;
-            _version = (_elements.Generation, _elements.TrimVersion);
+            (_elements, _generation) = (entry.Elements!, entry.Elements!.Generation);
             _elements.Writing += NoteWritten;
         }
     }
@@ -162,7 +163,7 @@ internal sealed class KeyCopy(BuildServices services, HiddenResult result, Build
     {
         Key from = call.OpenStored(Source);
         bool isFollowed = _elements is null ||
-            (EngineCall.Find(from)?.Elements == _elements && (_elements.Generation, _elements.TrimVersion) == _version &&
+            (EngineCall.Find(from)?.Elements == _elements && _elements.Generation == _generation &&
                 _writtenBytes <= services.Data.Memory.WorkingBytes);
         return isFollowed && source.Matches(from) ? from : throw new KeyChangedException();
     }
