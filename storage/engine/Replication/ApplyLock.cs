@@ -67,9 +67,10 @@ internal sealed class ApplyLock(KeyspaceData data)
 
     public void EndScan() => Interlocked.Decrement(ref _scans);
 
-    /// <summary>In inline mode, a parked call runs the work that it waits for before it releases its shards.</summary>
+    /// <summary>In inline mode, a parked call runs the sweep that it waits for before it releases its shards.</summary>
     private void AssertOrder() => Invariant.That(
-        !Array.Exists(data.Shards, static shard => shard.Lock.IsHeldByCurrentThread) || IsHeld || data.Jobs.IsInline,
+        !Array.Exists(data.Shards, static shard => shard.Lock.IsHeldByCurrentThread) || IsHeld ||
+            data.Jobs is { IsInline: true, ForcedCheckpoints.IsRunning: true },
         "the apply lock is acquired before any shard lock");
 
     public readonly ref struct ExclusiveScope(ReaderWriterLockSlim held)

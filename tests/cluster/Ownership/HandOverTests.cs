@@ -2,6 +2,7 @@ using Marekvs.Abstractions;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
+using Marekvs.Cluster.Gossip.Applying;
 using Marekvs.Cluster.Gossip.Ownership;
 using Marekvs.Cluster.Gossip.Wire;
 using Marekvs.Modules.Strings;
@@ -31,9 +32,9 @@ public sealed class HandOverTests
         outgoing.Migrate([Partition]);
 
         VersionVector applied = replica.Partitions.AppliedIn(Partition);
-        Assert.AreEqual(0, DropWith(outgoing, applied), "its vector does not speak of the write");
+        Assert.AreEqual(0, DropWith(replica, outgoing, applied), "its vector does not speak of the write");
         applied.Raise(replica.Origin, replica.Applied[replica.Origin]);
-        Assert.AreEqual(1, DropWith(outgoing, applied));
+        Assert.AreEqual(1, DropWith(replica, outgoing, applied));
         await node.Keyspace.TickAsync();
         Assert.AreEqual(0, replica.Holdings.KeysIn(Partition));
     }
@@ -49,7 +50,7 @@ public sealed class HandOverTests
         outgoing.Migrate([Partition]);
         replica.TakeIncarnation((ushort)(replica.Origin.Incarnation + 1), isComplete: true);
 
-        Assert.AreEqual(1, DropWith(outgoing, replica.Applied));
+        Assert.AreEqual(1, DropWith(replica, outgoing, replica.Applied));
         await node.Keyspace.TickAsync();
         Assert.AreEqual(0, replica.Holdings.KeysIn(Partition));
     }
@@ -63,10 +64,11 @@ public sealed class HandOverTests
     }
 
     /// <summary>Looks whether partitions may go.</summary>
+    /// <param name="replica">This node.</param>
     /// <param name="outgoing">The partitions.</param>
     /// <param name="applied">What the owner says it has applied.</param>
     /// <returns>How many have gone.</returns>
-    private static long DropWith(OutgoingTransfers outgoing, VersionVector applied)
+    private static long DropWith(Keyspace replica, OutgoingTransfers outgoing, VersionVector applied)
     {
         var owner = new PeerHoldings(Owner);
         owner.Connect(isTold: true);
@@ -77,6 +79,8 @@ public sealed class HandOverTests
         [
             new(new Origin(1, 1), true, MemberState.Active), new(new Origin(Owner, 1), false, MemberState.Active),
         ];
+        using var pause = new ApplyPause(replica);
+        Assert.IsTrue(pause.IsHeld);
         outgoing.AdvanceMigrations(
             new ClusterView(1, members, 1, owners, owners), new Dictionary<ushort, PeerHoldings> { [Owner] = owner },
             PartitionSet.All);
