@@ -68,7 +68,7 @@ public sealed class HandOverTests
     /// <param name="outgoing">The partitions.</param>
     /// <param name="applied">What the owner says it has applied.</param>
     /// <returns>How many have gone.</returns>
-    private static long DropWith(Keyspace replica, OutgoingTransfers outgoing, VersionVector applied)
+    private static long DropWith(IReplica replica, OutgoingTransfers outgoing, VersionVector applied)
     {
         var owner = new PeerHoldings(Owner);
         owner.Connect(isTold: true);
