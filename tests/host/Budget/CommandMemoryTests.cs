@@ -105,8 +105,11 @@ public sealed class CommandMemoryTests
         using var target = new TcpListener(IPAddress.Loopback, 0);
         target.Start();
         _ = AcceptMigrationsAsync(target, memory);
+
+        // The names of many keys count towards the limit, even if they are only deleted.
+        long writeLimit = offends || data.Name == "names" ? 0 : WriteLimit;
         await using BudgetNode node = await BudgetNode.StartAsync(
-            directory.Path, Budget, memory, section.Options.Contains("cluster"), writeLimit: offends ? 0 : WriteLimit);
+            directory.Path, Budget, memory, section.Options.Contains("cluster"), writeLimit);
         List<string> failures = [];
         long bound = 0;
         foreach (CaseFile.Case one in section.Cases)
