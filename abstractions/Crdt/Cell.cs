@@ -434,7 +434,8 @@ public sealed class Cell
             ? clear.Covers(new Dot(slot.Generation, slot.Origin))
             : slot.IsPresent && clear.Covers(new Dot(slot.Updated, slot.Origin)));
 
-        _dots.RemoveAll(dot => dot.State != DotState.Final && clear.Covers(dot.Dot));
+        // A dead dot may stand for a final removal that has yet to arrive, and that the vector would let pass.
+        _dots.RemoveAll(dot => dot.State is not (DotState.Final or DotState.Dead) && clear.Covers(dot.Dot));
         _deadlines.RemoveAll(entry => clear.Covers(new Dot(entry.Stamp, entry.Origin)));
     }
 

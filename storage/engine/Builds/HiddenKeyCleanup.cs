@@ -1,7 +1,6 @@
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
-using Marekvs.Storage.Engine.Causality;
 using Marekvs.Storage.Engine.Execution;
 using Marekvs.Storage.Engine.Resident;
 
@@ -64,29 +63,11 @@ internal sealed class HiddenKeyCleanup(BuildServices services)
             {
                 byte[] first = next;
                 steps.Write([key], (call, live) => next = ResetBatch(call, retired, live, kind, first), freesSpace: true);
-                AwaitOwners(steps, key);
             }
         }
 
         // This is not journaled. A replay that retires the collection again only repeats the resets.
         steps.Write([key], (call, _) => call.Effects.Drop(retired), freesSpace: true);
-    }
-
-    /// <summary>The resets of a cached key stay in memory, and each pins it, until its owners have them.</summary>
-    private void AwaitOwners(KeySteps steps, byte[] key)
-    {
-        Presence presence = services.Context.Presence;
-        long pinsMax = services.Data.Memory.WorkingBytes / (Tombstone.Bytes + LargeKeyLimits.RecordCost);
-        for (bool waits = !presence.IsWhole(KeyspaceData.PartitionOf(key)); waits;)
-        {
-            bool isFull = false;
-            steps.Read(key, (_, live) =>
-                (isFull, waits) = EngineCall.Find(live) is { } entry && entry.Pins > pinsMax ? (true, !presence.IsSeen(entry)) : default);
-            if (isFull)
-            {
-                steps.Delay();
-            }
-        }
     }
 
     /// <returns>The suffix of the next element, or null after the last.</returns>

@@ -146,11 +146,11 @@ internal sealed class HiddenResult : ResultBuilder
     private static void Patch(EngineCall call, Key live, RecordKind kind, int offset, ReadOnlySpan<byte> bytes) =>
         call.PatchWrite(live, kind, EngineCall.Find(live)!.Value.Dot, offset, bytes, PatchKind.Text);
 
-    private static void Replace(EngineCall call, Key result, Key key, long deadline)
+    private void Replace(EngineCall call, Key result, Key key, long deadline)
     {
         if (call.IsLarge(result))
         {
-            call.Publish(result, key, deadline);
+            call.Publish(result, key, _digest, deadline);
             return;
         }
 

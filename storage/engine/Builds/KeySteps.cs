@@ -44,9 +44,6 @@ internal sealed class KeySteps
 
     public void Read(byte[] key, StepWork work) => Run(_read, [key], work);
 
-    /// <inheritdoc cref="Worker.Delay"/>
-    public void Delay() => _worker.Delay();
-
     /// <summary>Commits one journal entry.</summary>
     /// <param name="keys">The stored names of all keys that the step opens.</param>
     /// <param name="work">The step.</param>

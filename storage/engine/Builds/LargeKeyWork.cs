@@ -1,7 +1,6 @@
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Resp;
-using Marekvs.Abstractions.Storage;
 using Marekvs.Storage.Engine.Execution;
 using Marekvs.Storage.Engine.Resident;
 using Microsoft.Extensions.Logging;
@@ -12,6 +11,9 @@ namespace Marekvs.Storage.Engine.Builds;
 /// <remarks>In a simulation a worker advances by one step at every tick, and whenever its client runs.</remarks>
 internal sealed class LargeKeyWork(BuildServices services, TimeProvider time, bool runsInline) : IAsyncDisposable
 {
+    /// <summary>The steps of the cleanup at each tick of a simulation.</summary>
+    private const int SimulatedCleanupSteps = 8;
+
     private readonly CancellationTokenSource _closing = new();
     private readonly SemaphoreSlim _builds = new(Limits.BuildsMax);
     private readonly HiddenKeyCleanup _cleanup = new(services);
@@ -86,6 +88,9 @@ internal sealed class LargeKeyWork(BuildServices services, TimeProvider time, bo
         }
 
         Array.ForEach(runsInline ? _workers.ToArray() : [], static worker => worker.TryAdvance());
+        for (int step = 1; step < SimulatedCleanupSteps && _cleaner?.TryAdvance() == true; step++)
+        {
+        }
     }
 
     public async ValueTask DisposeAsync()
@@ -119,7 +124,7 @@ internal sealed class LargeKeyWork(BuildServices services, TimeProvider time, bo
             _cleanup.Run(new KeySteps(services, worker, ticket), due);
             _hasCleanupFailed = false;
         }
-        catch (Exception e) when (e is StepRefusedException or StorageException or OutOfMemoryException)
+        catch (Exception e) when (e is not OperationCanceledException)
         {
             if (!_hasCleanupFailed)
             {

@@ -15,7 +15,7 @@ namespace Marekvs.Storage.Engine.Causality;
 /// <param name="Result">The hidden key.</param>
 /// <param name="Deleted">The vector of the delete, which also covers the writes to the hidden key.</param>
 /// <param name="Dot">The new dot of the value or the elements.</param>
-/// <param name="Digest">The digest of the complete hidden key.</param>
+/// <param name="Digest">The digest of the hidden key before this entry, which may still write to it.</param>
 /// <param name="Deadline">The key's new expiry time.</param>
 internal sealed record PublishRecord(
     ushort Partition, byte[] Key, byte[] Result, VersionVector Deleted, Dot Dot, ulong Digest, long Deadline)

@@ -323,10 +323,10 @@ internal sealed class CallDeltas(CausalContext context, CallEffects effects)
     }
 
     /// <summary>Writes a <see cref="PublishRecord"/>, under a new timestamp.</summary>
-    public PublishRecord Publish(KeyEntry result, KeyEntry key, VersionVector deleted, long deadline)
+    public PublishRecord Publish(KeyEntry result, KeyEntry key, VersionVector deleted, ulong digest, long deadline)
     {
         Renew();
-        var record = new PublishRecord(key.Partition, key.Name, result.Name, deleted, Dot, effects.DigestOf(result), deadline);
+        var record = new PublishRecord(key.Partition, key.Name, result.Name, deleted, Dot, digest, deadline);
         int token = effects.BeginRecord(key.Partition, key.Name, PublishRecord.Tag, result.Name);
         record.WriteDelta(effects.Body);
         EndRecord(token);

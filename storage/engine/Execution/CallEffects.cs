@@ -341,7 +341,7 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
     /// <summary>Empties a collection of all that is there. What was removed before it arrived stays removed.</summary>
     public void EmptyElements(KeyEntry entry)
     {
-        List<StoredElement> left = tombstones.Of(entry, Tombstones);
+        List<StoredElement> left = TombstonesOf(entry);
         DropElements(entry);
         foreach ((byte[] suffix, RecordState state) in left)
         {
@@ -352,7 +352,7 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
     /// <summary>The same, but the elements move to a hidden key. The move is announced to <see cref="HeadMoves"/>.</summary>
     public void RetireElements(KeyEntry entry, KeyEntry retired)
     {
-        List<StoredElement> left = tombstones.Of(entry, Tombstones);
+        List<StoredElement> left = TombstonesOf(entry);
         SetRegister(entry, default);
         SetRegister(retired, default);
         SwapElements(entry, retired);
@@ -362,6 +362,9 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
         DropElements(entry);
         left.ForEach(record => Set(entry, record.Suffix, record.State));
     }
+
+    /// <summary>What outlives a delete of a collection.</summary>
+    public List<StoredElement> TombstonesOf(KeyEntry entry) => tombstones.Of(entry, Tombstones);
 
     /// <summary>Removes all content of a key whose time is up, as if it had never been.</summary>
     public void Vanish(KeyEntry entry)

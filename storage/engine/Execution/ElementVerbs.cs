@@ -237,6 +237,20 @@ internal sealed class ElementVerbs(EngineCall call, CallDeltas deltas, CallEffec
         effects.SetElement(entry, suffix, at, old, deltas.Reset(entry, kind, element, old, slots));
     }
 
+    /// <summary>Replaces the final removals of an emptied key that would hide an element of its successor, as writing that
+    /// element does. A replica may get such a removal only after the successor.</summary>
+    public void ReplaceFinalRemovals(KeyEntry entry, KeyEntry successor)
+    {
+        foreach ((byte[] suffix, RecordState removal) in successor.Elements is null ? [] : effects.TombstonesOf(entry))
+        {
+            if (types.KindOf(suffix[0]) is { } kind && removal.ToCell().Dots.Any(static dot => dot.State == DotState.Final) &&
+                TryGet(successor, kind, ElementSuffix.NameIn(kind, suffix), out _))
+            {
+                effects.SetElement(entry, suffix, deltas.Remove(entry, kind, ElementSuffix.NameIn(kind, suffix), removal));
+            }
+        }
+    }
+
     /// <summary>See <see cref="CollectionDeletes.ClearBeyond"/>.</summary>
     public void ClearBeyond(KeyEntry entry, VersionVector beyond) => deletes.ClearBeyond(entry, beyond);
 

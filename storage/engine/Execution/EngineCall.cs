@@ -508,7 +508,11 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
     public override ResultBuilder Replace(Key key) => _result.Begin(key);
 
     /// <summary>Replaces a key by a hidden one with the commit. The call must not use either of them afterwards.</summary>
-    public void Publish(Key result, Key key, long deadline)
+    /// <param name="result">The hidden key.</param>
+    /// <param name="key">The client's key.</param>
+    /// <param name="digest">The digest that the hidden key had before this call.</param>
+    /// <param name="deadline">The key's new expiry time.</param>
+    public void Publish(Key result, Key key, ulong digest, long deadline)
     {
         KeyEntry entry = Keys.ForWrite(key);
         if (_types.Single is { } single)
@@ -520,6 +524,7 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
         // Also if it is empty here: a replica may have elements whose removal is still on its way.
         entry.Elements ??= new Collection(_types);
         VersionVector deleted = _elements.Clear(entry);
+        _elements.ReplaceFinalRemovals(entry, Find(result)!);
         if (Needs.IsEmpty && !_data.Moves.TryAddReplicated(entry.Partition, isOfPeer: false))
         {
             Needs.Obstacle = _data.Moves;
@@ -529,7 +534,8 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
         {
             KeyEntry built = Find(result)!;
             _effects.Touch(built);
-            Publication = new Publication(_data, _context, _reader, _deltas.Publish(built, entry, deleted, deadline), built, entry);
+            PublishRecord record = _deltas.Publish(built, entry, deleted, digest, deadline);
+            Publication = new Publication(_data, _context, _reader, record, built, entry);
         }
     }
 

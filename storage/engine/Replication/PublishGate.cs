@@ -111,7 +111,7 @@ internal sealed class PublishGate(KeyspaceData data, CausalContext context)
     }
 
     private bool HasResult(PublishRecord record) =>
-        Find(record.Partition, record.Result) is { HasContent: true } result && _digests.Of(result) == record.Digest;
+        (Find(record.Partition, record.Result) is { } result ? _digests.Of(result) : 0) == record.Digest;
 
     /// <summary>Whether a delete that has seen the publication has come first.</summary>
     private bool IsOvertaken(PublishRecord record) =>

@@ -10,6 +10,8 @@ namespace Marekvs.Simulation.Tests.Scenarios;
 [TestCategory(Tier.Integration)]
 public sealed class CounterDeleteTests
 {
+    private const int Counters = 2000;
+
     [TestMethod]
     [DataRow(false)]
     [DataRow(true)]
@@ -119,9 +121,8 @@ public sealed class CounterDeleteTests
     [TestMethod]
     [DataRow("DEL K", true)]
     [DataRow("RENAME K other", false)]
-    public void Delete_AtANodeThatOnlyCachesTheKey_KeepsFewTombstones(string command, bool isNodeDown)
+    public void Delete_AtANodeThatOnlyCachesTheKey_ResetsEveryCounter(string command, bool isNodeDown)
     {
-        const int Counters = 2000;
         using var cluster = new ShardedCluster(nodes: 4, adjust: static options => options with
         {
             SegmentBytes = 1024 * 1024,
@@ -139,15 +140,9 @@ public sealed class CounterDeleteTests
         moving.Run(3000);
         moving.Active.ToList().ForEach(static member => member.Keyspace.MemoryMax = 2 * 1024 * 1024);
 
-        // As in a real cluster. A renewal of the lease brings the resets that the owner has in memory.
-        Array.ForEach(owners, static owner => owner.Keyspace.Context.HadPeers = true);
-        int peak = 0;
-        moving.Stepped = () => peak = Math.Max(peak, node.Keyspace.Data.Tombstones.Count);
-
         cluster.Run(node, command.Replace("K", key, StringComparison.Ordinal).Replace("other", $"{{{key}}}other", StringComparison.Ordinal));
-        moving.Await(() => node.Keyspace.Data.Hidden.All.Length == 0);
+        moving.Run(500);
 
-        Assert.IsLessThan(Counters / 2, peak);
         cluster.Run(node, $"DEL {key}");
         cluster.Run(node, $"ZINCRBY {key} 1 7");
         moving.Run(500);

@@ -1,4 +1,5 @@
 using Marekvs.Abstractions;
+using Marekvs.Cluster.Gossip.Wire;
 using Marekvs.Simulation.Tests.Ownership;
 using Marekvs.Simulation.Tests.Reads;
 using Marekvs.Storage.Engine.Resident;
@@ -53,6 +54,7 @@ public sealed class HiddenResultTests
         cluster.Run(cluster.B, $"SADD a {Members}");
         cluster.Agree();
 
+        cluster.Network.Traffic.Clear();
         SteppedClient client = Begin(cluster, "RENAME a b");
         cluster.B.Run(["SREM", "a", .. Enumerable.Range(0, 20).Select(static i => $"{i}")]);
         cluster.Run(cluster.B, "SADD a late");
@@ -61,6 +63,7 @@ public sealed class HiddenResultTests
         cluster.Expect("SMISMEMBER b 0 19 20 late", "0 0 1 1");
         cluster.Expect("SCARD b", $"{Size - 19}");
         cluster.Expect("EXISTS a", "0");
+        Assert.AreEqual(0, cluster.Network.Traffic.Bytes(static flow => flow.Kind == MessageKind.Records));
         cluster.Check();
     }
 
