@@ -6,18 +6,6 @@ using Marekvs.Abstractions.Records;
 using Marekvs.Abstractions.Resp;
 using Marekvs.Abstractions.Services;
 using Marekvs.Abstractions.Storage;
-using Marekvs.Storage.Engine.Backups;
-using Marekvs.Storage.Engine.Builds;
-using Marekvs.Storage.Engine.Causality;
-using Marekvs.Storage.Engine.Checkpoints;
-using Marekvs.Storage.Engine.Execution;
-using Marekvs.Storage.Engine.Export;
-using Marekvs.Storage.Engine.Extensions;
-using Marekvs.Storage.Engine.Jobs;
-using Marekvs.Storage.Engine.Journal;
-using Marekvs.Storage.Engine.Migration;
-using Marekvs.Storage.Engine.Replication;
-using Marekvs.Storage.Engine.Resident;
 using Microsoft.Extensions.Logging;
 
 namespace Marekvs.Storage.Engine;

@@ -1,6 +1,5 @@
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Resp;
-using Marekvs.Storage.Engine.Execution;
 
 namespace Marekvs.Storage.Engine;
 

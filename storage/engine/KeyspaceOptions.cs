@@ -1,6 +1,4 @@
 using Marekvs.Abstractions;
-using Marekvs.Storage.Engine.Causality;
-using Marekvs.Storage.Engine.Journal;
 
 namespace Marekvs.Storage.Engine;
 
@@ -116,10 +114,10 @@ public sealed class KeyspaceOptions
     /// <summary>Whether every write packs the keys of earlier ones, so that tests with few keys meet dirty blocks.</summary>
     internal bool PacksEagerly { get; init; }
 
-    /// <inheritdoc cref="Resident.KeyspaceData.PagesEagerly"/>
+    /// <inheritdoc cref="KeyspaceData.PagesEagerly"/>
     internal bool PagesEagerly { get; init; }
 
-    /// <inheritdoc cref="Resident.KeyspaceData.CommitsEachPartition"/>
+    /// <inheritdoc cref="KeyspaceData.CommitsEachPartition"/>
     internal bool CommitsEachPartition { get; init; }
 
     /// <summary>The partitions that may have keys. A simulation in which they move takes few.</summary>
@@ -140,7 +138,7 @@ public sealed class KeyspaceOptions
     /// <summary>Bytes above which repair sends a value in parts, for tests.</summary>
     internal int? SentWholeBytes { get; init; }
 
-    /// <inheritdoc cref="Resident.LargeKeyLimits.SplitsEveryEntry"/>
+    /// <inheritdoc cref="LargeKeyLimits.SplitsEveryEntry"/>
     internal bool SplitsEveryEntry { get; init; }
 
     /// <summary>See <see cref="Limits.RangeTombstoneElementsMin"/>; tests lower it.</summary>

@@ -1,12 +1,6 @@
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Storage;
-using Marekvs.Storage.Engine.Causality;
-using Marekvs.Storage.Engine.Execution;
-using Marekvs.Storage.Engine.Journal;
-using Marekvs.Storage.Engine.Migration;
-using Marekvs.Storage.Engine.Replication;
-using Marekvs.Storage.Engine.Resident;
 
 namespace Marekvs.Storage.Engine;
 

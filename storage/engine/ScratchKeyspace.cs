@@ -2,10 +2,6 @@ using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
 using Marekvs.Abstractions.Storage;
-using Marekvs.Storage.Engine.Checkpoints;
-using Marekvs.Storage.Engine.Journal;
-using Marekvs.Storage.Engine.Replication;
-using Marekvs.Storage.Engine.Resident;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Marekvs.Storage.Engine;

@@ -1,8 +1,3 @@
-using Marekvs.Storage.Engine.Causality;
-using Marekvs.Storage.Engine.Execution;
-using Marekvs.Storage.Engine.Journal;
-using Marekvs.Storage.Engine.Resident;
-
 namespace Marekvs.Storage.Engine;
 
 /// <summary>The periodic jobs that are too small for a class of their own.</summary>

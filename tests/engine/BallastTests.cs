@@ -1,5 +1,4 @@
 using Marekvs.Abstractions;
-using Marekvs.Storage.Engine.Journal;
 using Marekvs.Testing;
 
 namespace Marekvs.Storage.Engine.Tests;
@@ -53,7 +52,7 @@ public sealed class BallastTests
         _room.HoldBallast(Reserve);
         Assert.AreEqual((0, Reserve), (_room.Grant(1), _disk.Bytes));
 
-        Assert.IsTrue(_room.HasForRemovals(Segment));
+        _room.ReleaseBallastIfShort(Segment);
         _room.HoldBallast(Reserve);
         Assert.AreEqual(Reserve, _disk.Free);
 

@@ -1,5 +1,4 @@
 using Marekvs.Abstractions;
-using Marekvs.Storage.Engine.Resident;
 
 namespace Marekvs.Storage.Engine.Tests;
 

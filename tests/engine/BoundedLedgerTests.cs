@@ -3,8 +3,6 @@ using Marekvs.Abstractions.Cluster;
 using Marekvs.Modules.Hashes;
 using Marekvs.Modules.Keys;
 using Marekvs.Modules.Strings;
-using Marekvs.Storage.Engine.Eviction;
-using Marekvs.Storage.Engine.Resident;
 using Marekvs.Testing;
 
 namespace Marekvs.Storage.Engine.Tests;

@@ -1,7 +1,6 @@
 using Marekvs.Abstractions.Storage;
 using Marekvs.Modules.Hashes;
 using Marekvs.Modules.Keys;
-using Marekvs.Storage.Engine.Resident;
 using Marekvs.Testing;
 
 namespace Marekvs.Storage.Engine.Tests;

@@ -1,7 +1,6 @@
 using Marekvs.Modules.Keys;
 using Marekvs.Modules.Strings;
 using Marekvs.Modules.Zsets;
-using Marekvs.Storage.Engine.Resident;
 using Marekvs.Testing;
 
 namespace Marekvs.Storage.Engine.Tests;

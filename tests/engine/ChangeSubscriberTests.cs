@@ -6,7 +6,6 @@ using Marekvs.Modules.Hashes;
 using Marekvs.Modules.Keys;
 using Marekvs.Modules.Lists;
 using Marekvs.Modules.Strings;
-using Marekvs.Storage.Engine.Subscribers;
 using Marekvs.Testing;
 
 namespace Marekvs.Storage.Engine.Tests;

@@ -1,6 +1,5 @@
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Modules.Strings;
-using Marekvs.Storage.Engine.Resident;
 using Marekvs.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
 

@@ -1,5 +1,3 @@
-using Marekvs.Storage.Engine.Resident;
-
 namespace Marekvs.Storage.Engine.Tests;
 
 /// <summary>What a collection may forget, and what it may not.</summary>

@@ -5,7 +5,6 @@ using Marekvs.Modules.Keys;
 using Marekvs.Modules.Lists;
 using Marekvs.Modules.Streams;
 using Marekvs.Modules.Zsets;
-using Marekvs.Storage.Engine.Resident;
 using Marekvs.Storage.Engine.Tests.Replication;
 using Marekvs.Testing;
 

@@ -1,6 +1,5 @@
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Storage;
-using Marekvs.Storage.Engine.Resident;
 using Marekvs.Storage.Engine.Tests.Replication;
 using Marekvs.Testing;
 

@@ -1,7 +1,6 @@
 using System.Text;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Modules.Strings;
-using Marekvs.Storage.Engine.Resident;
 using Marekvs.Testing;
 
 namespace Marekvs.Storage.Engine.Tests;

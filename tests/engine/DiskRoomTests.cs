@@ -1,5 +1,3 @@
-using Marekvs.Storage.Engine.Journal;
-
 namespace Marekvs.Storage.Engine.Tests;
 
 [TestClass]
@@ -82,7 +80,7 @@ public sealed class DiskRoomTests
 
         _free--;
 
-        Assert.AreEqual((false, true, false), (_room.HasForCachedKeys, _room.HasForRemovals(Gigabyte / 2), _room.HasForRemovals(Gigabyte)));
+        Assert.IsFalse(_room.HasForCachedKeys);
     }
 
     [TestMethod]

@@ -4,7 +4,6 @@ using Marekvs.Abstractions.Modules;
 using Marekvs.Abstractions.Records;
 using Marekvs.Abstractions.Storage;
 using Marekvs.Modules.Sets;
-using Marekvs.Storage.Engine.Resident;
 using Marekvs.Testing;
 
 namespace Marekvs.Storage.Engine.Tests;

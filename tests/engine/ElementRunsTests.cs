@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using Marekvs.Storage.Engine.Resident;
 
 namespace Marekvs.Storage.Engine.Tests;
 

@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Text;
 using Marekvs.Abstractions.Records;
-using Marekvs.Storage.Engine.Resident;
 using Marekvs.Testing;
 
 namespace Marekvs.Storage.Engine.Tests;

@@ -4,8 +4,6 @@ using Marekvs.Abstractions.Storage;
 using Marekvs.Modules.Hashes;
 using Marekvs.Modules.Keys;
 using Marekvs.Modules.Strings;
-using Marekvs.Storage.Engine.Export;
-using Marekvs.Storage.Engine.Resident;
 using Marekvs.Testing;
 
 namespace Marekvs.Storage.Engine.Tests;

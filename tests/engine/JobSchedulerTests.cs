@@ -1,6 +1,5 @@
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Storage;
-using Marekvs.Storage.Engine.Jobs;
 using Marekvs.Testing;
 
 namespace Marekvs.Storage.Engine.Tests;

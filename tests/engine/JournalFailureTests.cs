@@ -1,4 +1,3 @@
-using Marekvs.Storage.Engine.Resident;
 using Marekvs.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;

@@ -1,5 +1,4 @@
 using Marekvs.Abstractions.Crdt;
-using Marekvs.Storage.Engine.Journal;
 using Marekvs.Testing;
 using Microsoft.Extensions.Logging;
 

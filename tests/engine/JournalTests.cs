@@ -2,7 +2,6 @@ using System.Buffers.Binary;
 using System.Globalization;
 using System.Text.RegularExpressions;
 using Marekvs.Abstractions.Crdt;
-using Marekvs.Storage.Engine.Journal;
 using Marekvs.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
 

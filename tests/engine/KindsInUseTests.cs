@@ -1,5 +1,4 @@
 using Marekvs.Abstractions.Records;
-using Marekvs.Storage.Engine.Resident;
 using Marekvs.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
 

@@ -3,7 +3,6 @@ using Marekvs.Modules.Hashes;
 using Marekvs.Modules.Lists;
 using Marekvs.Modules.Streams;
 using Marekvs.Modules.Strings;
-using Marekvs.Storage.Engine.Resident;
 using Marekvs.Testing;
 
 namespace Marekvs.Storage.Engine.Tests;

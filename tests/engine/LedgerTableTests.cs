@@ -1,5 +1,3 @@
-using Marekvs.Storage.Engine.Eviction;
-
 namespace Marekvs.Storage.Engine.Tests;
 
 [TestClass]

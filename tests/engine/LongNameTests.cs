@@ -2,7 +2,6 @@ using System.Globalization;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Modules.Strings;
 using Marekvs.Modules.Zsets;
-using Marekvs.Storage.Engine.Resident;
 using Marekvs.Storage.Engine.Tests.Replication;
 using Marekvs.Testing;
 

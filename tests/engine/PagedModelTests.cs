@@ -3,7 +3,6 @@ using System.Text;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Records;
 using Marekvs.Modules.Keys;
-using Marekvs.Storage.Engine.Resident;
 using Marekvs.Testing;
 
 namespace Marekvs.Storage.Engine.Tests;

@@ -1,7 +1,4 @@
 using Marekvs.Abstractions.Crdt;
-using Marekvs.Storage.Engine.Causality;
-using Marekvs.Storage.Engine.Jobs;
-using Marekvs.Storage.Engine.Resident;
 using Marekvs.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
 

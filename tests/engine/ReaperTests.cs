@@ -2,7 +2,6 @@ using Marekvs.Abstractions;
 using Marekvs.Abstractions.Storage;
 using Marekvs.Modules.Keys;
 using Marekvs.Modules.Strings;
-using Marekvs.Storage.Engine.Resident;
 using Marekvs.Testing;
 
 namespace Marekvs.Storage.Engine.Tests;

@@ -1,5 +1,4 @@
 using Marekvs.Abstractions.Crdt;
-using Marekvs.Storage.Engine.Resident;
 
 namespace Marekvs.Storage.Engine.Tests;
 

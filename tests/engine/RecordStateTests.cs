@@ -1,6 +1,5 @@
 using System.Text;
 using Marekvs.Abstractions.Crdt;
-using Marekvs.Storage.Engine.Resident;
 
 namespace Marekvs.Storage.Engine.Tests;
 

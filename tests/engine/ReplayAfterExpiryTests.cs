@@ -8,8 +8,6 @@ using Marekvs.Modules.Hashes;
 using Marekvs.Modules.Keys;
 using Marekvs.Modules.Lists;
 using Marekvs.Modules.Strings;
-using Marekvs.Storage.Engine.Replication;
-using Marekvs.Storage.Engine.Resident;
 using Marekvs.Storage.Engine.Tests.Replication;
 using Marekvs.Testing;
 

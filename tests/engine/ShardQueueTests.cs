@@ -1,5 +1,3 @@
-using Marekvs.Storage.Engine.Resident;
-
 namespace Marekvs.Storage.Engine.Tests;
 
 [TestClass]

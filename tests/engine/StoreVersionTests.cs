@@ -1,6 +1,5 @@
 using Marekvs.Abstractions.Storage;
 using Marekvs.Modules.Strings;
-using Marekvs.Storage.Engine.Resident;
 using Marekvs.Testing;
 
 namespace Marekvs.Storage.Engine.Tests;

@@ -1,6 +1,5 @@
 using System.Runtime.CompilerServices;
 using Marekvs.Storage.Engine;
-using Marekvs.Storage.Engine.Journal;
 
 namespace Marekvs.Testing;
 

@@ -275,7 +275,7 @@ public sealed record RunnerSettings(
     /// <summary>Elements from which a trim is written as a range tombstone.</summary>
     public int RangeTombstoneElements { get; init; } = Limits.RangeTombstoneElementsMin;
 
-    /// <summary>Whether there are no background threads: a sliced command advances when its client runs, and at each tick.</summary>
+    /// <summary>Whether there are no background threads: a build advances when its client runs, and at each tick.</summary>
     public bool RunsInline { get; init; }
 
     /// <summary>The size of a simulated heap that holds only <see cref="KeyspaceRunner.ResidentBytes"/>.</summary>

@@ -3,7 +3,6 @@ using Marekvs.Abstractions;
 using Marekvs.Cluster.Gossip.Applying;
 using Marekvs.Cluster.Gossip.Replication;
 using Marekvs.Storage.Engine;
-using Marekvs.Storage.Engine.Replication;
 
 namespace Marekvs.Simulation.Tests;
 

@@ -5,8 +5,6 @@ using Marekvs.Abstractions;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
 using Marekvs.Storage.Engine;
-using Marekvs.Storage.Engine.Checkpoints;
-using Marekvs.Storage.Engine.Resident;
 
 namespace Marekvs.Simulation.Tests;
 

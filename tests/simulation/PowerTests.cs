@@ -1,6 +1,6 @@
 using Marekvs.Cluster.Gossip.AntiEntropy;
 using Marekvs.Simulation.Tests.Scenarios;
-using Marekvs.Storage.Engine.Causality;
+using Marekvs.Storage.Engine;
 using Marekvs.Testing;
 
 namespace Marekvs.Simulation.Tests;

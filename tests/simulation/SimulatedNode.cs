@@ -11,7 +11,6 @@ using Marekvs.Cluster.Gossip.Replication;
 using Marekvs.Cluster.Gossip.Transport;
 using Marekvs.Cluster.Gossip.Wire;
 using Marekvs.Storage.Engine;
-using Marekvs.Storage.Engine.Causality;
 using Marekvs.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
 

@@ -4,7 +4,7 @@ using Marekvs.Cluster.Gossip.AntiEntropy;
 using Marekvs.Cluster.Gossip.Ownership;
 using Marekvs.Cluster.Gossip.Reads;
 using Marekvs.Simulation.Tests.Workloads;
-using Marekvs.Storage.Engine.Causality;
+using Marekvs.Storage.Engine;
 
 namespace Marekvs.Simulation.Tests;
 

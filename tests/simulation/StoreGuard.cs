@@ -1,9 +1,7 @@
 using System.Diagnostics;
 using Marekvs.Cluster.Gossip.Applying;
 using Marekvs.Cluster.Gossip.Replication;
-using Marekvs.Storage.Engine.Checkpoints;
-using Marekvs.Storage.Engine.Execution;
-using Marekvs.Storage.Engine.Resident;
+using Marekvs.Storage.Engine;
 using Marekvs.Testing;
 
 namespace Marekvs.Simulation.Tests;

@@ -29,14 +29,7 @@ public enum FenceKind
 public sealed class Fence(FenceKind kind, IReadOnlyList<ushort> partitions, Action<Fence> decided)
 {
     private volatile bool _isDecided;
-    private volatile Lifetime _lifetime;
-
-    private enum Lifetime
-    {
-        Limited,
-        Lapsed,
-        Kept,
-    }
+    private volatile bool _hasLapsed;
 
     /// <summary>What the call wants.</summary>
     public FenceKind Kind => kind;
@@ -57,7 +50,7 @@ public sealed class Fence(FenceKind kind, IReadOnlyList<ushort> partitions, Acti
     public bool IsDecided => _isDecided;
 
     /// <summary>Whether it took too long: the call must not run.</summary>
-    public bool HasLapsed => _lifetime == Lifetime.Lapsed;
+    public bool HasLapsed => _hasLapsed;
 
     /// <summary>See <see cref="CausalToken.Mark"/>; known once it stands.</summary>
     public long Mark { get; private set; }
@@ -75,16 +68,12 @@ public sealed class Fence(FenceKind kind, IReadOnlyList<ushort> partitions, Acti
         Decide();
     }
 
-    /// <summary>Others wait for the call no longer, unless it has kept the lock.</summary>
+    /// <summary>Others wait for the call no longer.</summary>
     public void Lapse()
     {
-        Interlocked.CompareExchange(ref _lifetime, Lifetime.Lapsed, Lifetime.Limited);
+        _hasLapsed = true;
         Decide();
     }
-
-    /// <summary>Exempts an acquired lock from its timeout.</summary>
-    /// <returns>False if it has lapsed already.</returns>
-    public bool TryKeep() => Interlocked.CompareExchange(ref _lifetime, Lifetime.Kept, Lifetime.Limited) != Lifetime.Lapsed;
 
     private void Decide()
     {

@@ -2,7 +2,7 @@ using System.IO.Hashing;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Services;
 
-namespace Marekvs.Storage.Engine.Backups;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>How far the journal is archived; the file "archived" beside it.
 /// <code>journal identity 16 | position i64 | through u64 | newest u64 | sequence u32 | is first u8 | XxHash3 u64</code></summary>

@@ -1,11 +1,8 @@
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Services;
-using Marekvs.Storage.Engine.Causality;
-using Marekvs.Storage.Engine.Journal;
-using Marekvs.Storage.Engine.Replication;
 
-namespace Marekvs.Storage.Engine.Backups;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>Reads only synced entries, so a power loss never puts others at positions that are archived.</summary>
 internal sealed class JournalArchive(CausalContext context, JournalLog journal, string directory) : IJournalArchive

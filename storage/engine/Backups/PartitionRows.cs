@@ -3,10 +3,8 @@ using Marekvs.Abstractions;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Storage;
-using Marekvs.Storage.Engine.Resident;
-using Marekvs.Storage.Engine.Subscribers;
 
-namespace Marekvs.Storage.Engine.Backups;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>The rows that a store needs to open with only some partitions. Deadline rows and derived rows are left out.</summary>
 internal sealed class PartitionRows(IStore store, PartitionSet partitions) : IDisposable

@@ -2,11 +2,8 @@ using Marekvs.Abstractions;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Services;
-using Marekvs.Storage.Engine.Causality;
-using Marekvs.Storage.Engine.Journal;
-using Marekvs.Storage.Engine.Replication;
 
-namespace Marekvs.Storage.Engine.Backups;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>A snapshot of the store, and the journal from its watermark without the writes after a cut.</summary>
 /// <remarks>Entries of repair mix writes of any age, so they cannot be cut. They all precede the snapshot, because repair is suspended.</remarks>

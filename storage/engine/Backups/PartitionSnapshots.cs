@@ -1,12 +1,8 @@
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Services;
 using Marekvs.Abstractions.Storage;
-using Marekvs.Storage.Engine.Causality;
-using Marekvs.Storage.Engine.Checkpoints;
-using Marekvs.Storage.Engine.Journal;
-using Marekvs.Storage.Engine.Replication;
 
-namespace Marekvs.Storage.Engine.Backups;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>Opens the snapshots of a cluster backup, one at a time.</summary>
 public sealed class PartitionSnapshots

@@ -1,8 +1,7 @@
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
-using Marekvs.Storage.Engine.Resident;
 
-namespace Marekvs.Storage.Engine.Builds;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>Walks a collection in batches that it copies, so that it holds no lock between them.</summary>
 /// <param name="read">Runs a step on the key.</param>

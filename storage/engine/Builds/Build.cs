@@ -1,10 +1,8 @@
 using System.Runtime.ExceptionServices;
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Resp;
-using Marekvs.Storage.Engine.Execution;
-using Marekvs.Storage.Engine.Resident;
 
-namespace Marekvs.Storage.Engine.Builds;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>A client's command, with what its handler needs of the connection.</summary>
 internal sealed record BuildRequest(CommandSpec Command, KeptArguments Args, ISession Session, int ProtocolVersion);

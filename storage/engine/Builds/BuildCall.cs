@@ -1,9 +1,8 @@
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
-using Marekvs.Storage.Engine.Execution;
 
-namespace Marekvs.Storage.Engine.Builds;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>The keyspace as a handler sees it in the background: it reads any key, and writes only its <see cref="HiddenResult"/>.
 /// Its notifications wait for the publication.</summary>

@@ -1,9 +1,7 @@
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
-using Marekvs.Storage.Engine.Execution;
-using Marekvs.Storage.Engine.Resident;
 
-namespace Marekvs.Storage.Engine.Builds;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>A key of a build has expired, was flushed, or was replaced by a peer. The handler starts over.</summary>
 internal sealed class KeyChangedException : Exception;

@@ -2,10 +2,8 @@ using Marekvs.Abstractions;
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
-using Marekvs.Storage.Engine.Execution;
-using Marekvs.Storage.Engine.Resident;
 
-namespace Marekvs.Storage.Engine.Builds;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>The reading half of <see cref="BuildCall"/>: each read locks one key briefly and copies its result.</summary>
 internal abstract class BuildReads(BuildServices services, KeySteps steps, int[] spaces, Random random) : KeyspaceCall

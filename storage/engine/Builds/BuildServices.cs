@@ -1,9 +1,6 @@
-using Marekvs.Storage.Engine.Causality;
-using Marekvs.Storage.Engine.Execution;
-using Marekvs.Storage.Engine.Resident;
 using Microsoft.Extensions.Logging;
 
-namespace Marekvs.Storage.Engine.Builds;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>The parts of the keyspace that work on large keys uses.</summary>
 internal sealed record BuildServices(
@@ -11,9 +8,9 @@ internal sealed record BuildServices(
     ILogger Logger)
 {
     /// <summary>The bytes that one step reads or writes.</summary>
-    public int BatchBytes => Data.LargeKeys.SliceBytes(Data.Memory.BytesMax);
+    public int BatchBytes => Data.LargeKeys.BatchBytes(Data.Memory.BytesMax);
 
     /// <summary>Whether a batch of so many records and bytes is full.</summary>
     public bool IsFull(int records, long bytes) =>
-        records >= LargeKeyLimits.SliceRecordsMax || bytes + ((long)records * LargeKeyLimits.RecordCost) >= BatchBytes;
+        records >= LargeKeyLimits.BatchRecordsMax || bytes + ((long)records * LargeKeyLimits.RecordCost) >= BatchBytes;
 }

@@ -1,10 +1,8 @@
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
-using Marekvs.Storage.Engine.Execution;
-using Marekvs.Storage.Engine.Resident;
 
-namespace Marekvs.Storage.Engine.Builds;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>Ends the life of hidden keys: it deletes abandoned results, and resets the counters of retired collections.</summary>
 /// <remarks>Both can be repeated, so nothing is stored of their progress.</remarks>

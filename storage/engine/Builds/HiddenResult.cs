@@ -2,10 +2,8 @@ using System.IO.Hashing;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
-using Marekvs.Storage.Engine.Execution;
-using Marekvs.Storage.Engine.Resident;
 
-namespace Marekvs.Storage.Engine.Builds;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>Builds a large result in a hidden key, one journal entry per batch.</summary>
 internal sealed class HiddenResult : ResultBuilder

@@ -1,9 +1,7 @@
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Records;
-using Marekvs.Storage.Engine.Execution;
-using Marekvs.Storage.Engine.Resident;
 
-namespace Marekvs.Storage.Engine.Builds;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>Copies a key into a <see cref="HiddenResult"/>, a batch per step.</summary>
 /// <remarks>Peers may write the source meanwhile, and a move deletes it as it is at the publication. So the elements that they
@@ -30,7 +28,7 @@ internal sealed class KeyCopy(BuildServices services, HiddenResult result, Build
             Array.ForEach(services.Data.Types.ElementKinds, CopyElements);
             for (int copied = int.MaxValue; services.IsFull(copied, bytes: 0);)
             {
-                Step((call, from, to) => copied = CopyWritten(call, from, to, LargeKeyLimits.SliceRecordsMax));
+                Step((call, from, to) => copied = CopyWritten(call, from, to, LargeKeyLimits.BatchRecordsMax));
             }
         }
         else if (source.Value is { Length: int length })

@@ -3,9 +3,8 @@ using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
 using Marekvs.Abstractions.Resp;
-using Marekvs.Storage.Engine.Execution;
 
-namespace Marekvs.Storage.Engine.Builds;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>The work of one step, on its first key. Like a handler, it may run several times.</summary>
 internal delegate void StepWork(EngineCall call, Key key);

@@ -1,11 +1,9 @@
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Resp;
-using Marekvs.Storage.Engine.Execution;
-using Marekvs.Storage.Engine.Resident;
 using Microsoft.Extensions.Logging;
 
-namespace Marekvs.Storage.Engine.Builds;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>Starts and stops the <see cref="Worker"/>s: one for each build, and one for the cleanup of hidden keys.</summary>
 /// <remarks>In a simulation a worker advances by one step at every tick, and whenever its client runs.</remarks>

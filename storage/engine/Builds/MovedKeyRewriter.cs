@@ -1,9 +1,7 @@
 using Marekvs.Abstractions.Records;
 using Marekvs.Abstractions.Storage;
-using Marekvs.Storage.Engine.Execution;
-using Marekvs.Storage.Engine.Resident;
 
-namespace Marekvs.Storage.Engine.Builds;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>Copies each collection that a standalone node has renamed onto itself, which gives it new dots and the digest of its
 /// name. Otherwise peers would compute another digest, and those that have applied the old dots would take its elements for

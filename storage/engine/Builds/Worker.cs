@@ -1,6 +1,4 @@
-using Marekvs.Storage.Engine.Execution;
-
-namespace Marekvs.Storage.Engine.Builds;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>A thread for sequential work that blocks between its calls, such as a handler that builds a large result.</summary>
 /// <remarks>A simulation must be repeatable. There the thread is a coroutine: it runs only within <see cref="TryAdvance"/>,

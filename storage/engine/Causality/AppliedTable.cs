@@ -1,7 +1,7 @@
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Crdt;
 
-namespace Marekvs.Storage.Engine.Causality;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>
 /// What this node has applied of every origin, partition by partition.

@@ -2,10 +2,8 @@ using System.Numerics;
 using System.Runtime.CompilerServices;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Crdt;
-using Marekvs.Storage.Engine.Journal;
-using Marekvs.Storage.Engine.Resident;
 
-namespace Marekvs.Storage.Engine.Causality;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>
 /// The causal context of this node: which writes are applied here, in every partition, and which every other replica

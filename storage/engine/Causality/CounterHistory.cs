@@ -1,9 +1,8 @@
 using System.IO.Hashing;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Crdt;
-using Marekvs.Storage.Engine.Resident;
 
-namespace Marekvs.Storage.Engine.Causality;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>
 /// Recent totals of counter slots, at most one per slot and millisecond. A blind write resets a slot to its total at the horizon, and

@@ -3,7 +3,7 @@ using Marekvs.Abstractions;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Crdt;
 
-namespace Marekvs.Storage.Engine.Causality;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>
 /// Partitions with an applied vector of their own, because for some time no stream brought them: what the node did not

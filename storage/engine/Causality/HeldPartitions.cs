@@ -2,7 +2,7 @@ using Marekvs.Abstractions;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Crdt;
 
-namespace Marekvs.Storage.Engine.Causality;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>The partitions of which this node has a complete copy, and those whose data is still to be removed. A node alone
 /// has all.</summary>

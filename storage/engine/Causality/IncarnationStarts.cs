@@ -1,6 +1,6 @@
 using Marekvs.Abstractions.Crdt;
 
-namespace Marekvs.Storage.Engine.Causality;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>Where in the journal each incarnation of this node began to write. A start without the newest entries writes
 /// others in their place, so a reader of an earlier incarnation goes on no later than where the next one began.</summary>

@@ -1,7 +1,7 @@
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Crdt;
 
-namespace Marekvs.Storage.Engine.Causality;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>
 /// The origins that this node has heard of. None is ever forgotten: without its entry in the applied vector, what a life

@@ -1,7 +1,7 @@
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Crdt;
 
-namespace Marekvs.Storage.Engine.Causality;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>A vector for each of some partitions.</summary>
 internal sealed class PartitionVectors

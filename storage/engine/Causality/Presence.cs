@@ -1,8 +1,7 @@
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Crdt;
-using Marekvs.Storage.Engine.Resident;
 
-namespace Marekvs.Storage.Engine.Causality;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>
 /// Answers the one question that keeping only a part of the data brings up: is this here, and may it go? As long as the

@@ -1,6 +1,6 @@
 using Marekvs.Abstractions.Crdt;
 
-namespace Marekvs.Storage.Engine.Causality;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>Refuses what does not decode.</summary>
 internal static class RecordFormat

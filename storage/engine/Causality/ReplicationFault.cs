@@ -1,4 +1,4 @@
-namespace Marekvs.Storage.Engine.Causality;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>Mistakes that tests plant, to see that they would be noticed.</summary>
 [Flags]

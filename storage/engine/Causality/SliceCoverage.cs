@@ -1,14 +1,14 @@
 using Marekvs.Abstractions.Crdt;
 
-namespace Marekvs.Storage.Engine.Causality;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>Proves from timestamps alone that a version vector covers every write in a slice. The partition's lock shard is held.</summary>
 internal static class SliceCoverage
 {
     /// <param name="context">What this node has seen.</param>
     /// <param name="partition">The slice's.</param>
-    /// <param name="written">Its <see cref="Resident.Slice.WrittenThrough"/>.</param>
-    /// <param name="changed">Its <see cref="Resident.Slice.ChangedThrough"/>.</param>
+    /// <param name="written">Its <see cref="Slice.WrittenThrough"/>.</param>
+    /// <param name="changed">Its <see cref="Slice.ChangedThrough"/>.</param>
     /// <param name="vector">That of a flush or delete.</param>
     /// <param name="common">The result of <see cref="CoveredThrough"/> for what all partitions have seen.</param>
     public static bool IsCovered(CausalContext context, ushort partition, Stamp written, Stamp changed, VersionVector vector, Stamp? common = null) =>

@@ -1,8 +1,7 @@
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Crdt;
-using Marekvs.Storage.Engine.Resident;
 
-namespace Marekvs.Storage.Engine.Causality;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>For each node, the timestamp up to which its writes are known to precede a write made here now. Thread-safe.</summary>
 /// <remarks>Streams report writes to other partitions only with their heartbeat, so the peers' clocks usually give the later bound.

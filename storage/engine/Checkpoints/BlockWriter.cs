@@ -1,7 +1,6 @@
 using Marekvs.Abstractions.Crdt;
-using Marekvs.Storage.Engine.Resident;
 
-namespace Marekvs.Storage.Engine.Checkpoints;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>Writes dirty packed keys to a batch straight from their blocks. Each stays in memory until the store has the batch.</summary>
 internal sealed class BlockWriter(KeyRows rows)

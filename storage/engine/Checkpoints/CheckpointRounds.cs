@@ -1,10 +1,6 @@
 using Marekvs.Abstractions.Storage;
-using Marekvs.Storage.Engine.Execution;
-using Marekvs.Storage.Engine.Jobs;
-using Marekvs.Storage.Engine.Journal;
-using Marekvs.Storage.Engine.Resident;
 
-namespace Marekvs.Storage.Engine.Checkpoints;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>Runs checkpoints, one at a time: when they are due, and when someone asks. What reached the disk of the store
 /// lets the journal go.</summary>

@@ -1,9 +1,8 @@
 using System.Globalization;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Storage;
-using Marekvs.Storage.Engine.Journal;
 
-namespace Marekvs.Storage.Engine.Checkpoints;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>
 /// What a checkpoint says of the node, under the meta key "state", written in one batch with the watermark.

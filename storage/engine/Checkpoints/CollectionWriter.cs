@@ -1,7 +1,6 @@
 using Marekvs.Abstractions.Crdt;
-using Marekvs.Storage.Engine.Resident;
 
-namespace Marekvs.Storage.Engine.Checkpoints;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>
 /// Puts what changed in collections into a batch for the store, and gives it back should the store refuse.

@@ -1,6 +1,4 @@
-using Marekvs.Storage.Engine.Resident;
-
-namespace Marekvs.Storage.Engine.Checkpoints;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>
 /// Tells the store what a resident collection has no longer. Queues lose many elements at their ends: all that lies

@@ -1,6 +1,4 @@
-using Marekvs.Storage.Engine.Resident;
-
-namespace Marekvs.Storage.Engine.Checkpoints;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>The records that hide the removed rows of paged collections. They are unloaded once the store has deleted those rows.</summary>
 internal sealed class EmptyRecords(KeyspaceData data)

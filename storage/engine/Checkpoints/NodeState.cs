@@ -1,10 +1,6 @@
 using Marekvs.Abstractions.Crdt;
-using Marekvs.Storage.Engine.Causality;
-using Marekvs.Storage.Engine.Journal;
-using Marekvs.Storage.Engine.Replication;
-using Marekvs.Storage.Engine.Resident;
 
-namespace Marekvs.Storage.Engine.Checkpoints;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>What a checkpoint says of the node, beside its data.</summary>
 /// <param name="data">The data.</param>

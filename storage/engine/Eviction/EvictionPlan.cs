@@ -1,6 +1,6 @@
 using Marekvs.Abstractions;
 
-namespace Marekvs.Storage.Engine.Eviction;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>How much room is left under the bound, and in which partitions this node is to make more.</summary>
 /// <remarks>All nodes that hold a key reach the bound at the same moment, and one is to evict it: the soft owner. It

@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
-using Marekvs.Storage.Engine.Jobs;
 
-namespace Marekvs.Storage.Engine.Eviction;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>
 /// By how much the data may grow before the evictor has looked at it again. Writes spend it, the evictor is asked for

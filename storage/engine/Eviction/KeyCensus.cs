@@ -1,7 +1,6 @@
 using Marekvs.Abstractions;
-using Marekvs.Storage.Engine.Resident;
 
-namespace Marekvs.Storage.Engine.Eviction;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>Tells a new ledger of the keys that were there before it. It reads the store beside the clients,
 /// and brings nothing into memory.</summary>

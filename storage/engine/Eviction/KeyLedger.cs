@@ -1,9 +1,8 @@
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
-using Marekvs.Storage.Engine.Resident;
 
-namespace Marekvs.Storage.Engine.Eviction;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>
 /// The size and use of keys. Every resident key has a row, and so do as many cold keys as <see cref="LedgerTrimmer"/> allows. The others

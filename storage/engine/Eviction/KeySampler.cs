@@ -1,7 +1,6 @@
 using Marekvs.Abstractions.Crdt;
-using Marekvs.Storage.Engine.Resident;
 
-namespace Marekvs.Storage.Engine.Eviction;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>Draws a policy's candidates with equal probability, however unevenly hash tags have filled the partitions. The sampling is
 /// systematic: each partition gives its part, and hands the fraction on to the next. Drawn keys are reported under their lock.</summary>

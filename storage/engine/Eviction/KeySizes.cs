@@ -1,6 +1,4 @@
-using Marekvs.Storage.Engine.Resident;
-
-namespace Marekvs.Storage.Engine.Eviction;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>What keys count against the bound: about what they would take in memory once packed, wherever they are.</summary>
 internal static class KeySizes

@@ -1,6 +1,4 @@
-using Marekvs.Storage.Engine.Resident;
-
-namespace Marekvs.Storage.Engine.Eviction;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>Reads from the store what the ledger does not keep: head rows only. No lock may be held, and each method may throw
 /// <see cref="Abstractions.Storage.StorageException"/>.</summary>

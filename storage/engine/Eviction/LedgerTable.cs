@@ -1,7 +1,6 @@
 using System.Runtime.CompilerServices;
-using Marekvs.Storage.Engine.Resident;
 
-namespace Marekvs.Storage.Engine.Eviction;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>What the ledger knows of a key, in sixteen bytes.</summary>
 /// <param name="hash">The hash of its name, by which memory and store find it.</param>

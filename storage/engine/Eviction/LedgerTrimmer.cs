@@ -1,7 +1,6 @@
 using Marekvs.Abstractions;
-using Marekvs.Storage.Engine.Resident;
 
-namespace Marekvs.Storage.Engine.Eviction;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>Bounds the ledger's rows for cold keys. It unlists the keys that the policy would evict first, so their marks matter least.</summary>
 internal sealed class LedgerTrimmer(KeyspaceData data, KeySampler sampler, LedgerReader reader, Random random)

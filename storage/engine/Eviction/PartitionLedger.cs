@@ -1,4 +1,4 @@
-namespace Marekvs.Storage.Engine.Eviction;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>The ledger rows of one partition, in one table per space so that a flush drops them in one step. Guarded by the lock of the
 /// partition's shard; the sums may be read without it.</summary>

@@ -1,9 +1,8 @@
 using System.Collections.Concurrent;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Cluster;
-using Marekvs.Storage.Engine.Resident;
 
-namespace Marekvs.Storage.Engine.Eviction;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>Exchanges key uses with the cluster. Reports of peers are queued for the evictor, because applying them takes locks.
 /// </summary>

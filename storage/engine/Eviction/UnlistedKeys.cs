@@ -1,4 +1,4 @@
-namespace Marekvs.Storage.Engine.Eviction;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>The sums of the cold keys of a slice that have no ledger row.</summary>
 internal readonly record struct UnlistedKeys(long Count, long VolatileCount, long Bytes)

@@ -1,8 +1,7 @@
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Cluster;
-using Marekvs.Storage.Engine.Resident;
 
-namespace Marekvs.Storage.Engine.Eviction;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>Counts the keys that local clients have used since the last report to peers. Thread-safe.</summary>
 /// <remarks>A full log ignores further keys. That samples by frequency: the hotter a key, the earlier it is likely to come.</remarks>

@@ -1,6 +1,4 @@
-using Marekvs.Storage.Engine.Resident;
-
-namespace Marekvs.Storage.Engine.Eviction;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>A key that is to go.</summary>
 /// <param name="Partition">Where it is.</param>

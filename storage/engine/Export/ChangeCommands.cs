@@ -2,10 +2,8 @@ using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Propagation;
 using Marekvs.Abstractions.Records;
-using Marekvs.Storage.Engine.Execution;
-using Marekvs.Storage.Engine.Resident;
 
-namespace Marekvs.Storage.Engine.Export;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>Makes one command, or one transaction, of a change: its flush, then each key of the partitions, in its database.</summary>
 internal sealed class ChangeCommands(KeyspaceData data, PartitionSet partitions, KeyCommands keys)

@@ -1,10 +1,7 @@
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Propagation;
-using Marekvs.Storage.Engine.Causality;
-using Marekvs.Storage.Engine.Execution;
-using Marekvs.Storage.Engine.Resident;
 
-namespace Marekvs.Storage.Engine.Export;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>
 /// Brings every change into the backlogs while its shards are still entered, so each key's changes lie there in their order.

@@ -1,8 +1,7 @@
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
-using Marekvs.Storage.Engine.Resident;
 
-namespace Marekvs.Storage.Engine.Export;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>A key and its <see cref="HeadRow"/>, put aside until a snapshot reaches its element or page rows.</summary>
 internal readonly record struct DeferredHead(byte[] Name, ulong Home, ulong Id, byte[] Head) : ISortItem<DeferredHead>

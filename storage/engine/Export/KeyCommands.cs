@@ -3,10 +3,8 @@ using Marekvs.Abstractions;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Propagation;
 using Marekvs.Abstractions.Records;
-using Marekvs.Storage.Engine.Execution;
-using Marekvs.Storage.Engine.Resident;
 
-namespace Marekvs.Storage.Engine.Export;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>Writes the commands for one changed key: what holds for every type itself, the rest through its module.</summary>
 /// <remarks>The change cannot be put aside any more, so what a module asks of a collection larger than memory is read from the

@@ -1,9 +1,7 @@
 using Marekvs.Abstractions.Propagation;
 using Marekvs.Abstractions.Records;
-using Marekvs.Storage.Engine.Execution;
-using Marekvs.Storage.Engine.Resident;
 
-namespace Marekvs.Storage.Engine.Export;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>What a change has done to one key, as readers see it. It is read off the steps that would take the change back,
 /// so it is the same for a command, a script, a peer's write and a repair.</summary>

@@ -1,10 +1,5 @@
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Storage;
-using Marekvs.Storage.Engine.Causality;
-using Marekvs.Storage.Engine.Checkpoints;
-using Marekvs.Storage.Engine.Execution;
-using Marekvs.Storage.Engine.Export;
-using Marekvs.Storage.Engine.Resident;
 
 namespace Marekvs.Storage.Engine;
 

@@ -5,10 +5,6 @@ using Marekvs.Abstractions.Propagation;
 using Marekvs.Abstractions.Rdb;
 using Marekvs.Abstractions.Records;
 using Marekvs.Abstractions.Storage;
-using Marekvs.Storage.Engine.Causality;
-using Marekvs.Storage.Engine.Execution;
-using Marekvs.Storage.Engine.Export;
-using Marekvs.Storage.Engine.Resident;
 
 namespace Marekvs.Storage.Engine;
 

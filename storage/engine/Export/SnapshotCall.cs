@@ -1,10 +1,8 @@
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
-using Marekvs.Storage.Engine.Execution;
-using Marekvs.Storage.Engine.Resident;
 
-namespace Marekvs.Storage.Engine.Export;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>Shows modules one key of a snapshot, which is put together from its rows. It can only be read.</summary>
 internal sealed class SnapshotCall(KeyTypeCatalog types, SnapshotRecords records, Func<FileStream> openScratch, TimeProvider time)

@@ -1,7 +1,6 @@
 using Marekvs.Abstractions.Crdt;
-using Marekvs.Storage.Engine.Resident;
 
-namespace Marekvs.Storage.Engine.Export;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>
 /// The visible records of one key, in their order and by rank. A store shows its snapshot in one pass, while modules walk a

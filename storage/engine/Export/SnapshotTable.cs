@@ -1,6 +1,6 @@
 using Marekvs.Abstractions.Storage;
 
-namespace Marekvs.Storage.Engine.Export;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>One table of the store as it was when this was created, read once in ascending order.</summary>
 internal sealed class SnapshotTable(IStore store, byte table) : IDisposable

@@ -1,8 +1,7 @@
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Storage;
-using Marekvs.Storage.Engine.Resident;
 
-namespace Marekvs.Storage.Engine.Export;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>Reads the paged values of a snapshot, in the order of their page rows.</summary>
 /// <remarks>The table can be scanned only once, but a long value is read twice. Its rows therefore wait in a scratch file.</remarks>

@@ -1,7 +1,6 @@
 using Marekvs.Abstractions.Hosting;
-using Marekvs.Storage.Engine.Subscribers;
 
-namespace Marekvs.Storage.Engine.Extensions;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>Keeps a subscriber's writes private until <see cref="Commit"/>.</summary>
 internal sealed class ChangeBatch : PartitionView, IChangeBatch

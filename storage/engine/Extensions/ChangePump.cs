@@ -1,12 +1,9 @@
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Hosting;
 using Marekvs.Abstractions.Records;
-using Marekvs.Storage.Engine.Checkpoints;
-using Marekvs.Storage.Engine.Jobs;
-using Marekvs.Storage.Engine.Subscribers;
 using Microsoft.Extensions.Logging;
 
-namespace Marekvs.Storage.Engine.Extensions;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>Delivers the pending changes to one subscriber, slice by slice, outside all locks.</summary>
 internal sealed class ChangePump(

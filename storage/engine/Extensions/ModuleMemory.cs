@@ -1,9 +1,8 @@
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Hosting;
-using Marekvs.Storage.Engine.Resident;
 using Microsoft.Extensions.Logging;
 
-namespace Marekvs.Storage.Engine.Extensions;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>Takes the memory of modules out of the bound for keys.</summary>
 internal sealed class ModuleMemory(MemoryBound bound, IReadOnlyList<IMemoryConsumer> consumers, ILogger logger) : IMemoryReservations

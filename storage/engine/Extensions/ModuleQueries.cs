@@ -1,11 +1,9 @@
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Hosting;
-using Marekvs.Storage.Engine.Causality;
-using Marekvs.Storage.Engine.Resident;
 using Microsoft.Extensions.Logging;
 
-namespace Marekvs.Storage.Engine.Extensions;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>Sends the queries of modules through the cluster's scatter-gather, and answers this node's share.</summary>
 internal sealed class ModuleQueries(

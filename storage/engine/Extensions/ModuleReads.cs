@@ -4,11 +4,8 @@ using Marekvs.Abstractions.Hosting;
 using Marekvs.Abstractions.Records;
 using Marekvs.Abstractions.Resp;
 using Marekvs.Abstractions.Storage;
-using Marekvs.Storage.Engine.Execution;
-using Marekvs.Storage.Engine.Resident;
-using Marekvs.Storage.Engine.Subscribers;
 
-namespace Marekvs.Storage.Engine.Extensions;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>Reads rows and keys for the threads of modules, which may outlive the keyspace. No read stays open while module code runs
 /// outside a lock.</summary>

@@ -2,15 +2,9 @@ using Marekvs.Abstractions;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Hosting;
 using Marekvs.Abstractions.Storage;
-using Marekvs.Storage.Engine.Causality;
-using Marekvs.Storage.Engine.Checkpoints;
-using Marekvs.Storage.Engine.Execution;
-using Marekvs.Storage.Engine.Jobs;
-using Marekvs.Storage.Engine.Resident;
-using Marekvs.Storage.Engine.Subscribers;
 using Microsoft.Extensions.Logging;
 
-namespace Marekvs.Storage.Engine.Extensions;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>The extension points of one open keyspace. Changes are recorded from the start of the replay, and delivered after <see cref="Start"/>.</summary>
 internal sealed class ModuleRuntime : IAsyncDisposable

@@ -2,10 +2,8 @@ using Marekvs.Abstractions;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Hosting;
 using Marekvs.Abstractions.Records;
-using Marekvs.Storage.Engine.Execution;
-using Marekvs.Storage.Engine.Subscribers;
 
-namespace Marekvs.Storage.Engine.Extensions;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>Reads a subscriber's node-wide rows: the unsaved ones over those of the store.</summary>
 /// <remarks>The unsaved rows are taken before the store is read, so a checkpoint in between loses none.</remarks>

@@ -1,8 +1,7 @@
 using Marekvs.Abstractions.Hosting;
 using Marekvs.Abstractions.Records;
-using Marekvs.Storage.Engine.Subscribers;
 
-namespace Marekvs.Storage.Engine.Extensions;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>Reads one generation of a slice: the unsaved rows over those of the store.</summary>
 /// <remarks>The unsaved rows are taken before the store is read, so a checkpoint in between loses none. The generation is checked

@@ -1,6 +1,6 @@
 using Marekvs.Abstractions.Hosting;
 
-namespace Marekvs.Storage.Engine.Extensions;
+namespace Marekvs.Storage.Engine;
 
 internal static class QueryErrors
 {

@@ -1,7 +1,6 @@
 using System.Text;
-using Marekvs.Storage.Engine.Resident;
 
-namespace Marekvs.Storage.Engine.Extensions;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>Parks a call until a subscriber has processed all changes so far.</summary>
 internal sealed class SubscriberCatchUp(ChangePump pump) : ICallObstacle

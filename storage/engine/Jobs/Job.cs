@@ -1,6 +1,6 @@
 using Microsoft.Extensions.Logging;
 
-namespace Marekvs.Storage.Engine.Jobs;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>One kind of background work. A step holds no lock when it returns, and may be repeated after a failure.
 /// </summary>

@@ -1,4 +1,4 @@
-namespace Marekvs.Storage.Engine.Jobs;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>When and where a <see cref="JobWorker"/> runs its jobs.</summary>
 [Flags]

@@ -1,7 +1,7 @@
 using System.Runtime.ExceptionServices;
 using Microsoft.Extensions.Logging;
 
-namespace Marekvs.Storage.Engine.Jobs;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>
 /// Runs the engine's background work. Jobs are added to <see cref="JobWorker"/>s, which run side by side: a checkpoint

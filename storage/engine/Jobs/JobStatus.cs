@@ -1,4 +1,4 @@
-namespace Marekvs.Storage.Engine.Jobs;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>What a job needs after one bounded step.</summary>
 internal enum JobStatus

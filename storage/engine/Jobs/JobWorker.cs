@@ -3,7 +3,7 @@ using Marekvs.Abstractions;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Storage;
 
-namespace Marekvs.Storage.Engine.Jobs;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>Runs some jobs one at a time. A <em>round</em> gives each of them a step, and a <em>run</em> repeats rounds
 /// until all are idle. A job that fails does not hold up the others, and is retried in the next round.</summary>

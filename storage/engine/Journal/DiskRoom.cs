@@ -1,6 +1,6 @@
 using Marekvs.Abstractions;
 
-namespace Marekvs.Storage.Engine.Journal;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>
 /// Shares out the last room of the disk: what makes room comes first. The journal grows only while the store could still
@@ -119,13 +119,6 @@ internal sealed class DiskRoom(Func<long?> freeBytes, Func<long> unstoredBytes, 
 
         _isMissed = true;
         return 0;
-    }
-
-    /// <summary>Whether removals of that size can be journaled. They may use all but what a checkpoint needs.</summary>
-    public bool HasForRemovals(long bytes)
-    {
-        ReleaseBallastIfShort(bytes);
-        return FreeBytes is not { } free || free >= bytes + BytesKept;
     }
 
     /// <summary>The space for a checkpoint, a compaction and the deletes before them; 0 if there is little to delete.</summary>

@@ -1,4 +1,4 @@
-namespace Marekvs.Storage.Engine.Journal;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>One-time callbacks for the next append. They have a lock of their own, since an appender may hold the journal's while it
 /// waits for the disk.</summary>

@@ -1,7 +1,7 @@
 using Marekvs.Abstractions.Storage;
 using Microsoft.Win32.SafeHandles;
 
-namespace Marekvs.Storage.Engine.Journal;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>Copies a part of a live journal for a backup. It reads through file handles of its own, so it holds no lock of the journal
 /// while it waits for either disk.</summary>

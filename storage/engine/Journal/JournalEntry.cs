@@ -3,7 +3,7 @@ using System.IO.Hashing;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Crdt;
 
-namespace Marekvs.Storage.Engine.Journal;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>
 /// One command or transaction in the journal: the commit point, whole or not there.

@@ -4,7 +4,7 @@ using Marekvs.Abstractions.Resp;
 using Marekvs.Abstractions.Storage;
 using Microsoft.Extensions.Logging;
 
-namespace Marekvs.Storage.Engine.Journal;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>
 /// The heart: durability, replication log, resume point and change feed in one. An append is a copy into mapped

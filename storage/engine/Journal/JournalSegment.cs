@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 using System.Globalization;
 using System.IO.Hashing;
 
-namespace Marekvs.Storage.Engine.Journal;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>
 /// One file of the journal, preallocated and mapped.

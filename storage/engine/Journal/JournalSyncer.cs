@@ -1,6 +1,6 @@
 using Marekvs.Abstractions;
 
-namespace Marekvs.Storage.Engine.Journal;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>
 /// Makes the journal safe against power loss on a thread of its own: on every tick of the interval, or when sessions

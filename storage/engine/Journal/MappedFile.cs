@@ -3,7 +3,7 @@ using System.Runtime.InteropServices;
 using Marekvs.Abstractions;
 using Microsoft.Win32.SafeHandles;
 
-namespace Marekvs.Storage.Engine.Journal;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>A file of a fixed length in mapped memory: what is written there is in the page cache at once and survives the
 /// process. The kernel is told which pages are needed next and which no more.</summary>

@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 
-namespace Marekvs.Storage.Engine.Journal;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>madvise(2), for Linux only. Failures are ignored: where the kernel does not take the advice, everything works as before.</summary>
 internal static partial class MemoryAdvice

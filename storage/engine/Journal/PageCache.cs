@@ -1,6 +1,6 @@
 using Microsoft.Win32.SafeHandles;
 
-namespace Marekvs.Storage.Engine.Journal;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>Loads parts of files into the operating system's page cache.</summary>
 internal static class PageCache

@@ -1,9 +1,8 @@
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
 using Marekvs.Abstractions.Storage;
-using Marekvs.Storage.Engine.Resident;
 
-namespace Marekvs.Storage.Engine.Migration;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>Fills a batch with the next converted rows. It depends only on the store and the cursor, so a batch after a crash is
 /// made like any other.</summary>

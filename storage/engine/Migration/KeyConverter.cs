@@ -1,9 +1,8 @@
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
 using Marekvs.Abstractions.Storage;
-using Marekvs.Storage.Engine.Resident;
 
-namespace Marekvs.Storage.Engine.Migration;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>
 /// Converts the legacy rows of one key at a time. Counts and digests are computed from the records. Elements are buffered while they

@@ -1,10 +1,6 @@
 using Marekvs.Abstractions.Crdt;
-using Marekvs.Storage.Engine.Causality;
-using Marekvs.Storage.Engine.Execution;
-using Marekvs.Storage.Engine.Journal;
-using Marekvs.Storage.Engine.Resident;
 
-namespace Marekvs.Storage.Engine.Migration;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>
 /// Replays the record with which a cluster of format 3 renamed a key within a partition. It stands for a delete of both keys by

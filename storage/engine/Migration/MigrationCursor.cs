@@ -1,8 +1,7 @@
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Storage;
-using Marekvs.Storage.Engine.Resident;
 
-namespace Marekvs.Storage.Engine.Migration;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>
 /// How far a migration has come. Its row exists only until the migration is complete.

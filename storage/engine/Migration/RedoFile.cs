@@ -3,10 +3,9 @@ using System.IO.Hashing;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Storage;
-using Marekvs.Storage.Engine.Journal;
 using Microsoft.Win32.SafeHandles;
 
-namespace Marekvs.Storage.Engine.Migration;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>
 /// Reads the file in which a node of format 3 kept the writes of one large command.

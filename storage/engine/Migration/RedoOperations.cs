@@ -1,10 +1,8 @@
 using System.IO.Hashing;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
-using Marekvs.Storage.Engine.Execution;
-using Marekvs.Storage.Engine.Resident;
 
-namespace Marekvs.Storage.Engine.Migration;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>
 /// Applies the operations of a redo frame. Applying a file again from its start gives the same result.

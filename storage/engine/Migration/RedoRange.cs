@@ -1,9 +1,7 @@
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
-using Marekvs.Storage.Engine.Execution;
-using Marekvs.Storage.Engine.Resident;
 
-namespace Marekvs.Storage.Engine.Migration;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>
 /// Applies a redo frame that removes a range of elements.
@@ -34,7 +32,7 @@ internal static class RedoRange
     {
         for (long count = 0, bytes = 0; walk.MoveNext() && (to.IsEmpty || walk.Element.SequenceCompareTo(to) < 0); count++)
         {
-            if (count == LargeKeyLimits.SliceRecordsMax || bytes > batchBytes)
+            if (count == LargeKeyLimits.BatchRecordsMax || bytes > batchBytes)
             {
                 return walk.Element.ToArray();
             }

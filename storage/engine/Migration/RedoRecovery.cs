@@ -3,13 +3,9 @@ using Marekvs.Abstractions;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
 using Marekvs.Abstractions.Storage;
-using Marekvs.Storage.Engine.Builds;
-using Marekvs.Storage.Engine.Execution;
-using Marekvs.Storage.Engine.Journal;
-using Marekvs.Storage.Engine.Resident;
 using Microsoft.Extensions.Logging;
 
-namespace Marekvs.Storage.Engine.Migration;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>Completes a command that a node of format 3 has committed to a <see cref="RedoFile"/>, one frame per journal entry.
 /// Until then, all calls on its keys wait. Applying a file twice gives the same result.</summary>

@@ -1,10 +1,8 @@
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Storage;
-using Marekvs.Storage.Engine.Checkpoints;
-using Marekvs.Storage.Engine.Resident;
 using Microsoft.Extensions.Logging;
 
-namespace Marekvs.Storage.Engine.Migration;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>
 /// Converts a store of format 1 or 2 in place, before the journal is replayed.

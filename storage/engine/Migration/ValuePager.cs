@@ -1,9 +1,8 @@
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
 using Marekvs.Abstractions.Storage;
-using Marekvs.Storage.Engine.Resident;
 
-namespace Marekvs.Storage.Engine.Migration;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>Converts a value that an older version stored in one row to page rows, without copying it whole.</summary>
 /// <remarks>The pages go to the store ahead of the batch that has their head row and their object IDs. After a crash the same values get

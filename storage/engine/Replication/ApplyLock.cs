@@ -1,7 +1,6 @@
 using Marekvs.Abstractions;
-using Marekvs.Storage.Engine.Resident;
 
-namespace Marekvs.Storage.Engine.Replication;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>
 /// The reader-writer lock around peers' writes. Threads that apply them share it. It is held exclusively to change or record what

@@ -1,7 +1,6 @@
 using Marekvs.Abstractions;
-using Marekvs.Storage.Engine.Execution;
 
-namespace Marekvs.Storage.Engine.Replication;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>The lock shards held while one write of a peer is applied.</summary>
 internal ref struct ApplySection(ShardLocks locks, ApplyLock applyLock)

@@ -3,13 +3,9 @@ using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
 using Marekvs.Abstractions.Storage;
-using Marekvs.Storage.Engine.Causality;
-using Marekvs.Storage.Engine.Execution;
-using Marekvs.Storage.Engine.Journal;
-using Marekvs.Storage.Engine.Resident;
 using Microsoft.Extensions.Logging;
 
-namespace Marekvs.Storage.Engine.Replication;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>
 /// Applies one entry of a peer atomically: it locks the shards of all its keys, appends it to this node's journal under the origin
@@ -119,7 +115,7 @@ internal sealed class EntryApplier(
         }
 
         ApplyOutcome? outcome = HasMemoryFor(entry) ? TryApply(entry, mask, mayWait) : ApplyOutcome.NoRoom;
-        if (entry.Count >= LargeKeyLimits.SliceRecordsMax / 2)
+        if (entry.Count >= LargeKeyLimits.BatchRecordsMax / 2)
         {
             // The batches of a large result follow each other.
             locks.First(mask).Queue.GiveWay();

@@ -1,8 +1,4 @@
-using Marekvs.Storage.Engine.Causality;
-using Marekvs.Storage.Engine.Journal;
-using Marekvs.Storage.Engine.Resident;
-
-namespace Marekvs.Storage.Engine.Replication;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>Decides whether a peer's entry has to be split into <see cref="EntryParts"/>. Readers can then see it in part,
 /// so a transaction is only split if it is large and the heap has no room for it.</summary>

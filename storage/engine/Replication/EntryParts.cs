@@ -1,10 +1,7 @@
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Crdt;
-using Marekvs.Storage.Engine.Causality;
-using Marekvs.Storage.Engine.Journal;
-using Marekvs.Storage.Engine.Resident;
 
-namespace Marekvs.Storage.Engine.Replication;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>Splits a peer's entry that exceeds its <see cref="EntryBudget"/> into entries that are journaled and applied one by one.</summary>
 /// <remarks>Only the last part advances the applied vector. Until then the others count as writes that arrived out of order,
@@ -13,7 +10,7 @@ internal sealed class EntryParts(KeyspaceData data, ReadOnlyMemory<byte> entry)
 {
     private const int ShrinkFactor = 4;
 
-    private readonly int _bytesMax = data.LargeKeys.SliceBytes(data.Memory.BytesMax);
+    private readonly int _bytesMax = data.LargeKeys.BatchBytes(data.Memory.BytesMax);
     private ReadOnlyMemory<byte>? _current;
     private Position _start;
     private Position _end;

@@ -1,9 +1,6 @@
 using Marekvs.Abstractions.Crdt;
-using Marekvs.Storage.Engine.Causality;
-using Marekvs.Storage.Engine.Execution;
-using Marekvs.Storage.Engine.Journal;
 
-namespace Marekvs.Storage.Engine.Replication;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>Lets the node write under another incarnation from now on, when peers may know writes of the old one that
 /// were lost here.</summary>

@@ -1,9 +1,6 @@
 using Marekvs.Abstractions.Crdt;
-using Marekvs.Storage.Engine.Causality;
-using Marekvs.Storage.Engine.Journal;
-using Marekvs.Storage.Engine.Resident;
 
-namespace Marekvs.Storage.Engine.Replication;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>Streams are not ordered among each other, so a peer's write can overtake the write that extended its key's TTL. This finds
 /// how far the node lags when an entry meets a passed deadline, and journals that with the entry, so that a replay keeps the same data.</summary>

@@ -1,9 +1,8 @@
 using System.Collections.Concurrent;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Crdt;
-using Marekvs.Storage.Engine.Causality;
 
-namespace Marekvs.Storage.Engine.Replication;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>
 /// Follows what comparisons have brought ahead of the streams. A record that was both written and removed in that stretch never

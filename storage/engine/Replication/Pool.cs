@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 
-namespace Marekvs.Storage.Engine.Replication;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>Objects with scratch buffers, each used by one thread at a time.</summary>
 internal sealed class Pool<T>(Func<T> create)

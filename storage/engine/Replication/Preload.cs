@@ -1,8 +1,7 @@
 using System.Runtime.InteropServices;
 using Marekvs.Abstractions.Crdt;
-using Marekvs.Storage.Engine.Resident;
 
-namespace Marekvs.Storage.Engine.Replication;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>
 /// Keeps store reads outside the locks. With its keys locked, an operation declares what it needs. If something is missing, it unlocks,

@@ -1,11 +1,7 @@
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
-using Marekvs.Storage.Engine.Causality;
-using Marekvs.Storage.Engine.Execution;
-using Marekvs.Storage.Engine.Journal;
-using Marekvs.Storage.Engine.Resident;
 
-namespace Marekvs.Storage.Engine.Replication;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>
 /// Joins deltas into what is resident: those of the journal after a start, and those of peers. The locks of the keys are

@@ -2,9 +2,8 @@ using System.Buffers.Binary;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Crdt;
-using Marekvs.Storage.Engine.Journal;
 
-namespace Marekvs.Storage.Engine.Replication;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>
 /// An entry as it travels: that of the journal without what belongs to its place there. The records are the very bytes

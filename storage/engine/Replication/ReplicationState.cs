@@ -1,7 +1,6 @@
 using Marekvs.Abstractions.Crdt;
-using Marekvs.Storage.Engine.Causality;
 
-namespace Marekvs.Storage.Engine.Replication;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>What a node has to remember of others across restarts, beside its data.
 /// <code>applied table | pending clears | stream cursors | incarnation starts | held partitions</code>

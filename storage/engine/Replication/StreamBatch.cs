@@ -1,8 +1,7 @@
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Crdt;
-using Marekvs.Storage.Engine.Causality;
 
-namespace Marekvs.Storage.Engine.Replication;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>One batch of a peer's stream, applied entry by entry. It may move to another thread between two steps.</summary>
 internal sealed class StreamBatch(BatchServices services, IncomingStream stream, Origin origin, JournalRange range, ReadOnlyMemory<byte> entries)

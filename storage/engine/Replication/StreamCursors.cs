@@ -1,7 +1,7 @@
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Crdt;
 
-namespace Marekvs.Storage.Engine.Replication;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>How far the journals of other nodes were taken in. What a cursor covers is in this node's journal; after a
 /// crash a cursor may be older than that, and then entries come again and change nothing.</summary>

@@ -1,10 +1,8 @@
 using System.Collections.Concurrent;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Crdt;
-using Marekvs.Storage.Engine.Causality;
-using Marekvs.Storage.Engine.Journal;
 
-namespace Marekvs.Storage.Engine.Replication;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>The incoming streams: where each begins, and how far it is applied.</summary>
 internal sealed class StreamTarget(CausalContext context, JournalLog journal, PublishGate gate, BatchServices services) : IStreamTarget

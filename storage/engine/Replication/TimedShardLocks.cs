@@ -1,6 +1,4 @@
-using Marekvs.Storage.Engine.Resident;
-
-namespace Marekvs.Storage.Engine.Replication;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>Locks shards for the protocol thread, which must not wait for a holder that reads the store or runs a long script.</summary>
 /// <remarks>A timeout covers every such holder, including one that itself waits for another shard. It is paid once: until another call

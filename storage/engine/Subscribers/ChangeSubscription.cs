@@ -2,9 +2,8 @@ using Marekvs.Abstractions;
 using Marekvs.Abstractions.Hosting;
 using Marekvs.Abstractions.Records;
 using Marekvs.Abstractions.Storage;
-using Marekvs.Storage.Engine.Resident;
 
-namespace Marekvs.Storage.Engine.Subscribers;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>The slices of one subscriber.</summary>
 internal sealed class ChangeSubscription(IChangeSubscriber subscriber, FeedBacklog backlog)

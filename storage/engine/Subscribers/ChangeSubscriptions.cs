@@ -5,9 +5,8 @@ using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Hosting;
 using Marekvs.Abstractions.Records;
 using Marekvs.Abstractions.Storage;
-using Marekvs.Storage.Engine.Resident;
 
-namespace Marekvs.Storage.Engine.Subscribers;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>Records changes for the subscribers of modules, and adds their state to checkpoints. It calls no subscriber for that.</summary>
 /// <remarks>Each subscriber's header has a <em>seal</em>, the hash of the checkpoint's state row and watermark. A program that runs without

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 
-namespace Marekvs.Storage.Engine.Subscribers;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>The derived rows of a slice that no checkpoint has stored yet. It is immutable, so readers and checkpoints need no lock.</summary>
 /// <param name="Unsaved">They take precedence over the store.</param>

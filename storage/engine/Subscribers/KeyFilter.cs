@@ -1,7 +1,7 @@
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
 
-namespace Marekvs.Storage.Engine.Subscribers;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>The keys that a subscriber has chosen to follow. It is stored as <c>space u16 | { length, prefix }</c>.</summary>
 internal sealed class KeyFilter(int space, byte[][] prefixes)

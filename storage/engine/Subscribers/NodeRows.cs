@@ -1,7 +1,7 @@
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Storage;
 
-namespace Marekvs.Storage.Engine.Subscribers;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>The node-wide rows of a subscriber in memory: those that no checkpoint has stored yet, and a cache of the others.</summary>
 /// <remarks>Every batch of a checkpoint takes them after the states of its slices. So the stored rows reflect each key that the stored

@@ -1,6 +1,6 @@
 using Marekvs.Abstractions;
 
-namespace Marekvs.Storage.Engine.Subscribers;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>The changed elements of one pending key. They are not stored, so after a restart any element may have changed.</summary>
 internal sealed class PendingElements

@@ -1,6 +1,6 @@
 using Marekvs.Abstractions;
 
-namespace Marekvs.Storage.Engine.Subscribers;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>Small rows as the store has them, or their absence. A lookup in the store costs some twenty times as much, even from its own cache.</summary>
 /// <remarks>It has two generations. A full young one replaces the old one, so rows that were not used meanwhile go. Not thread-safe.</remarks>

@@ -4,7 +4,7 @@ using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Hosting;
 using Marekvs.Abstractions.Storage;
 
-namespace Marekvs.Storage.Engine.Subscribers;
+namespace Marekvs.Storage.Engine;
 
 /// <summary>One subscriber's state for one slice: its derived rows, and the changes that they do not reflect yet.</summary>
 /// <remarks>Invariant: the rows are right for every key that is neither pending nor being delivered, unless a scan is due or running.

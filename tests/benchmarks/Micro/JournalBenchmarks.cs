@@ -1,6 +1,6 @@
 using BenchmarkDotNet.Attributes;
 using Marekvs.Abstractions.Crdt;
-using Marekvs.Storage.Engine.Journal;
+using Marekvs.Storage.Engine;
 using Marekvs.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
 

@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
 using BenchmarkDotNet.Attributes;
-using Marekvs.Storage.Engine.Resident;
+using Marekvs.Storage.Engine;
 
 namespace Marekvs.Benchmarks.Micro;
 

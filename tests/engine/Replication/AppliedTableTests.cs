@@ -1,6 +1,5 @@
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Crdt;
-using Marekvs.Storage.Engine.Causality;
 using Marekvs.Testing;
 
 namespace Marekvs.Storage.Engine.Tests.Replication;

@@ -2,8 +2,6 @@ using Marekvs.Abstractions;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
-using Marekvs.Storage.Engine.Causality;
-using Marekvs.Storage.Engine.Replication;
 using Marekvs.Testing;
 
 namespace Marekvs.Storage.Engine.Tests.Replication;

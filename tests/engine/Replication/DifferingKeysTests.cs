@@ -7,7 +7,6 @@ using Marekvs.Modules.Hashes;
 using Marekvs.Modules.Keys;
 using Marekvs.Modules.Strings;
 using Marekvs.Modules.Zsets;
-using Marekvs.Storage.Engine.Replication;
 using Marekvs.Testing;
 
 namespace Marekvs.Storage.Engine.Tests.Replication;

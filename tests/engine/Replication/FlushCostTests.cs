@@ -1,5 +1,4 @@
 using Marekvs.Abstractions.Storage;
-using Marekvs.Storage.Engine.Resident;
 using Marekvs.Testing;
 
 namespace Marekvs.Storage.Engine.Tests.Replication;

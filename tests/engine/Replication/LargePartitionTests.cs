@@ -2,7 +2,6 @@ using System.Text;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Crdt;
-using Marekvs.Storage.Engine.Replication;
 using Marekvs.Testing;
 
 namespace Marekvs.Storage.Engine.Tests.Replication;

@@ -1,12 +1,11 @@
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
-using Marekvs.Storage.Engine.Resident;
 using Marekvs.Testing;
 
 namespace Marekvs.Storage.Engine.Tests.Replication;
 
-/// <summary>A large trim is one record. Its elements are hidden at once and swept in slices, one for each tick in these tests.</summary>
+/// <summary>A large trim is one record. Its elements are hidden at once and swept in batches, one for each tick in these tests.</summary>
 [TestClass]
 public sealed class RangeTombstoneTests
 {

@@ -1,7 +1,5 @@
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Modules.Hashes;
-using Marekvs.Storage.Engine.Replication;
-using Marekvs.Storage.Engine.Resident;
 using Marekvs.Testing;
 
 namespace Marekvs.Storage.Engine.Tests.Replication;

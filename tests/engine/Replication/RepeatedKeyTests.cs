@@ -2,8 +2,6 @@ using System.Text;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Crdt;
-using Marekvs.Storage.Engine.Journal;
-using Marekvs.Storage.Engine.Resident;
 using Marekvs.Testing;
 
 namespace Marekvs.Storage.Engine.Tests.Replication;

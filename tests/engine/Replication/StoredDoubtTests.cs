@@ -1,7 +1,6 @@
 using System.Text;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Rdb;
-using Marekvs.Storage.Engine.Resident;
 using Marekvs.Testing;
 using static Marekvs.Storage.Engine.Tests.Replication.PacedReplication;
 

@@ -1,6 +1,5 @@
 using System.Runtime.CompilerServices;
 using Marekvs.Abstractions.Storage;
-using Marekvs.Storage.Engine.Resident;
 using Marekvs.Testing;
 using static Marekvs.Storage.Engine.Tests.Replication.PacedReplication;
 

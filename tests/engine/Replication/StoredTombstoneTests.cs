@@ -1,4 +1,3 @@
-using Marekvs.Storage.Engine.Resident;
 using Marekvs.Testing;
 using static Marekvs.Storage.Engine.Tests.Replication.PacedReplication;
 

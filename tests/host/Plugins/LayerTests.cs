@@ -12,7 +12,16 @@ public sealed class LayerTests
     /// <summary>From the lowest to the highest; the last is the project's own directory, which puts the rest together.
     /// </summary>
     private static readonly string[][] Engine =
-        [["Jobs", "Journal"], ["Resident", "Eviction", "Subscribers"], ["Causality"], ["Execution"], ["Redo", "Replication"], ["Checkpoints"], ["Backups", "Export", "Extensions", "Migration"], [""]];
+    [
+        ["Jobs", "Journal"],
+        [
+            "Builds", "Calls", "Causality", "Collections", "Cursors", "Deletes", "Eviction", "Expiry", "Keys", "Memory",
+            "Notifications", "RemoteKeys", "Repair", "Replication", "Store", "Subscribers", "Tombstones", "Values", "Waits",
+            "Checkpoints",
+        ],
+        ["Backups", "Export", "Extensions", "Migration"],
+        [""],
+    ];
 
     private static readonly string[][] Gossip =
     [

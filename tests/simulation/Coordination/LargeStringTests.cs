@@ -3,7 +3,7 @@ using Marekvs.Abstractions;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Cluster.Gossip.Wire;
 using Marekvs.Simulation.Tests.Ownership;
-using Marekvs.Storage.Engine.Resident;
+using Marekvs.Storage.Engine;
 
 namespace Marekvs.Simulation.Tests.Coordination;
 

@@ -1,7 +1,7 @@
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Simulation.Tests.Ownership;
-using Marekvs.Storage.Engine.Replication;
+using Marekvs.Storage.Engine;
 using Marekvs.Testing;
 
 namespace Marekvs.Simulation.Tests.Identity;

@@ -1,5 +1,5 @@
 using Marekvs.Cluster.Gossip.Wire;
-using Marekvs.Storage.Engine.Causality;
+using Marekvs.Storage.Engine;
 
 namespace Marekvs.Simulation.Tests.Ownership;
 

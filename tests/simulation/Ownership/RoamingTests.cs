@@ -1,7 +1,7 @@
 using Marekvs.Cluster.Gossip.Ownership;
 using Marekvs.Cluster.Gossip.Reads;
 using Marekvs.Cluster.Gossip.Wire;
-using Marekvs.Storage.Engine.Causality;
+using Marekvs.Storage.Engine;
 
 namespace Marekvs.Simulation.Tests.Ownership;
 

@@ -1,5 +1,5 @@
 using System.Globalization;
-using Marekvs.Storage.Engine.Causality;
+using Marekvs.Storage.Engine;
 using Marekvs.Testing;
 
 namespace Marekvs.Simulation.Tests.Scenarios;

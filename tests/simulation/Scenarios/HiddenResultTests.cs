@@ -2,7 +2,7 @@ using Marekvs.Abstractions;
 using Marekvs.Cluster.Gossip.Wire;
 using Marekvs.Simulation.Tests.Ownership;
 using Marekvs.Simulation.Tests.Reads;
-using Marekvs.Storage.Engine.Resident;
+using Marekvs.Storage.Engine;
 using Marekvs.Testing;
 
 namespace Marekvs.Simulation.Tests.Scenarios;

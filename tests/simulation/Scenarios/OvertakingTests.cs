@@ -3,7 +3,7 @@ using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
 using Marekvs.Cluster.Gossip.AntiEntropy;
 using Marekvs.Cluster.Gossip.Wire;
-using Marekvs.Storage.Engine.Causality;
+using Marekvs.Storage.Engine;
 
 namespace Marekvs.Simulation.Tests.Scenarios;
 

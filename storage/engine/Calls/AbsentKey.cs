@@ -1,0 +1,19 @@
+using Marekvs.Abstractions.Crdt;
+using Marekvs.Abstractions.Records;
+
+namespace Marekvs.Storage.Engine;
+
+/// <summary>Stands for a key the table does not have, until the call writes it.</summary>
+internal sealed class AbsentKey : KeyHandle
+{
+    public ulong Hash;
+    public ushort Partition;
+    public int Space;
+    public KeyEntry? Entry;
+
+    /// <summary>The stored name of a hidden key. That of a client's key follows from its space and name.</summary>
+    public byte[]? HiddenName;
+
+    /// <summary>The writes that an owner has of it, perhaps without their values.</summary>
+    public Cell? Replaced;
+}

@@ -1,0 +1,484 @@
+using System.Runtime.CompilerServices;
+using Marekvs.Abstractions.Crdt;
+using Marekvs.Abstractions.Records;
+
+namespace Marekvs.Storage.Engine;
+
+/// <summary>
+/// Writes the deltas of a call into the entry to be, under the call's stamp, and tells what a record is once a delta
+/// has been joined into it.
+/// </summary>
+internal sealed class CallDeltas(CausalContext context, CallEffects effects)
+{
+    private bool _hasRemoved;
+
+    // Slots updated from here on may yet be rolled back, and stay out of the counter history.
+    private Stamp _began;
+
+    // The insertion timestamp of the element that the call added last.
+    private Stamp _inserted;
+
+    /// <summary>The newest stamp the call has taken.</summary>
+    public Dot Dot { get; private set; }
+
+    public void Begin(Dot dot)
+    {
+        (Dot, _began, _inserted) = (dot, dot.Stamp, Stamp.Zero);
+        _hasRemoved = false;
+    }
+
+    /// <summary>Takes a new stamp for a record that this call has already written or may have removed: under one stamp
+    /// the first of two writes would win wherever they are joined, and a removal over either.</summary>
+    public void RenewStamp(in RecordState old)
+    {
+        if (_hasRemoved || old.IsWrittenBy(Dot))
+        {
+            Renew();
+        }
+    }
+
+    /// <summary>Takes a new stamp.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    public void Renew()
+    {
+        Dot = new Dot(context.Clock.Tick(Dot.Stamp.UnixMilliseconds), Dot.Origin);
+        _hasRemoved = false;
+    }
+
+    /// <summary>Takes a new stamp for the next command of a transaction.</summary>
+    public void NextCommand()
+    {
+        if (Dot != default)
+        {
+            Renew();
+        }
+    }
+
+    /// <summary>Chooses <see cref="CellDot.Inserted"/> for a write over a record. The elements of a command share one dot, so that
+    /// they win or lose together against a concurrent write, but each new one takes its own insertion timestamp.</summary>
+    public Stamp TakeInserted(KeyEntry entry, RecordKind kind, in RecordState old)
+    {
+        if (!KeepsOrder(entry, kind))
+        {
+            return Stamp.Zero;
+        }
+
+        Stamp inserted = old.IsVisible
+            ? old.Inserted
+            : _inserted = _inserted < Dot.Stamp ? Dot.Stamp : context.Clock.Tick(Dot.Stamp.UnixMilliseconds);
+        return inserted == Dot.Stamp ? Stamp.Zero : inserted;
+    }
+
+    /// <summary>Raises the call's stamp to its insertions, so that a node that has applied the call inserts after them.</summary>
+    public void PassInsertions() => Dot = new Dot(Stamp.Max(Dot.Stamp, _inserted), Dot.Origin);
+
+    /// <summary>Whether a record holds something that the vector of a delete would not cover, or not for good.</summary>
+    public bool IsBeyondVector(KeyEntry entry, in RecordState state) =>
+        !state.LiveDots().All(dot => context.IsSettled(entry.Partition, dot));
+
+    /// <summary>Whether the vector of a delete covers all there is in a key's partition. A copy's holds next to nothing,
+    /// and that of a detached partition may lack what this node wrote there before a start.</summary>
+    public bool IsTidy(KeyEntry entry) =>
+        context.Presence.IsHere(entry.Partition) && context.Applied.IsAttached(entry.Partition) && context.IsTidy(entry.Partition);
+
+    /// <summary>Whether a write over a record needs to say nothing of what it replaces.</summary>
+    public bool IsPlain(in RecordState old, in PutOptions options) =>
+        old.IsPlain && (old.IsEmpty || old.Origin == Dot.Origin) && options.State == DotState.Live;
+
+    /// <summary>Whether a write would leave a record as it is, but for a dot that says nothing to anybody.</summary>
+    public bool IsUnchanged(
+        KeyEntry entry, RecordKind kind, in RecordState old, ReadOnlySpan<byte> payload, long deadline) =>
+        kind.Merge is null && old.IsPlain && old.Payload is not null && old.Origin == Dot.Origin &&
+        old.Deadline == deadline && old.Visible.SequenceEqual(payload) &&
+        !context.Cluster.IsSeenElsewhere(entry.Partition, old.Stamp);
+
+    /// <summary>Writes a value that needs to say nothing of what it replaces.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    public void PutPlain(
+        KeyEntry entry, RecordKind kind, ReadOnlySpan<byte> element, ReadOnlySpan<byte> payload, long deadline, Stamp inserted = default)
+    {
+        int token = BeginRecord(entry, kind.Tag, element);
+        CellCodec.WriteSimple(effects.Body, Dot, deadline, payload, inserted);
+        EndRecord(token);
+    }
+
+    public RecordState Put(
+        KeyEntry entry,
+        RecordKind kind,
+        ReadOnlySpan<byte> element,
+        in RecordState old,
+        ReadOnlySpan<byte> payload,
+        DotState state,
+        long deadline)
+    {
+        Cell delta = CellDelta.Put(old.ToCell(), Dot, payload.ToArray(), state, deadline);
+        CellDelta.SetInserted(delta, TakeInserted(entry, kind, old));
+        return Join(entry, kind, element, old, delta);
+    }
+
+    public RecordState Increment(
+        KeyEntry entry, RecordKind kind, ReadOnlySpan<byte> element, in RecordState old, CounterSum amount)
+    {
+        if (kind.InsertionOrderMax > 0)
+        {
+            // The insertion timestamp of a counter is that of its first increment.
+            TakeInserted(entry, kind, old);
+            PassInsertions();
+        }
+
+        if (context.Counters.IsKept && CounterHistory.SlotIn(old, Dot.Origin) is { } own)
+        {
+            context.Counters.Note(entry, element, own, _began);
+        }
+
+        if (!TryCount(old, amount, out RecordState counted))
+        {
+            return Join(entry, kind, element, old, CellDelta.Increment(old.ToCell(), Dot, amount));
+        }
+
+        int token = BeginRecord(entry, kind.Tag, element);
+        CellCodec.WriteIncrement(effects.Body, counted.ToSlot());
+        EndRecord(token);
+        return counted;
+    }
+
+    /// <summary>Advances the call's own counter slot, which the record has.</summary>
+    public CounterSlot Increment(KeyEntry entry, RecordKind kind, in CounterSlot current, CounterSum amount)
+    {
+        context.Counters.Note(entry, element: default, current, _began);
+        CounterSlot next = CounterSlot.Add(current, Dot, amount);
+        int token = BeginRecord(entry, kind.Tag, default);
+        CellCodec.WriteIncrement(effects.Body, next);
+        EndRecord(token);
+        return next;
+    }
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    public RecordState Remove(KeyEntry entry, RecordKind kind, ReadOnlySpan<byte> element, in RecordState old)
+    {
+        _hasRemoved = true;
+        Dot? deadline = old.Deadline == Cell.NoDeadline ? null : new Dot(old.DeadlineStamp, old.Origin);
+        if (!LeavesNoTombstone(entry.Partition, old, deadline))
+        {
+            return Join(entry, kind, element, old, CellDelta.Remove(old.ToCell(), Dot));
+        }
+
+        int token = BeginRecord(entry, kind.Tag, element);
+        if (old.IsCounter)
+        {
+            CellCodec.WriteReset(effects.Body, old.ToSlot(), Dot.Stamp, deadline);
+        }
+        else
+        {
+            CellCodec.WriteDead(effects.Body, old.Dot, deadline);
+        }
+
+        EndRecord(token);
+        return default;
+    }
+
+    /// <summary>Removes what a record holds and does not show.</summary>
+    public RecordState RemoveHidden(KeyEntry entry, RecordKind kind, ReadOnlySpan<byte> element, in RecordState old)
+    {
+        _hasRemoved = true;
+        return Join(entry, kind, element, old, CellDelta.RemoveHidden(old.ToCell(), Dot));
+    }
+
+    /// <summary>Removes from a record what origins wrote up to a vector, here or not.</summary>
+    public RecordState RemoveThrough(KeyEntry entry, RecordKind kind, in RecordState old, VersionVector through)
+    {
+        var delta = new Cell();
+        foreach ((Origin origin, Stamp stamp) in through.Entries)
+        {
+            delta.AddDot(new CellDot(origin, stamp, DotState.Dead, default));
+            delta.AddDeadline(new CellDeadline(origin, stamp, Cell.DeadDeadline));
+        }
+
+        _hasRemoved = true;
+        return Join(entry, kind, element: default, old, delta);
+    }
+
+    /// <summary>Removes an element together with what others write to it before they know. Where nobody else writes, that
+    /// is a removal like others.</summary>
+    public RecordState RemoveFinally(KeyEntry entry, RecordKind kind, ReadOnlySpan<byte> element, in RecordState old)
+    {
+        if (context.Cluster.IsAlone)
+        {
+            return Remove(entry, kind, element, old);
+        }
+
+        RenewStamp(old);
+        _hasRemoved = true;
+        return Join(entry, kind, element, old, CellDelta.Put(old.ToCell(), Dot, default, DotState.Final));
+    }
+
+    /// <summary>Writes what is to be joined into an element under the dot it has.</summary>
+    public RecordState Amend(
+        KeyEntry entry, RecordKind kind, ReadOnlySpan<byte> element, in RecordState old, ReadOnlySpan<byte> payload)
+    {
+        int token = BeginRecord(entry, kind.Tag, element);
+        CellCodec.WriteSimple(effects.Body, old.Dot, Cell.NoDeadline, payload);
+        EndRecord(token);
+        return MergedPayloads.Amend(kind, old, payload);
+    }
+
+    /// <summary>Writes what is to be joined into a value under the dot it has.</summary>
+    public void Patch(KeyEntry entry, RecordKind kind, Dot dot, Patch patch)
+    {
+        int token = BeginRecord(entry, kind.Tag, default);
+        CellCodec.WritePatch(effects.Body, dot, patch);
+        EndRecord(token);
+    }
+
+    /// <summary>Removes what is seen of a collection's time to live.</summary>
+    public RecordState RemoveRegister(KeyEntry entry)
+    {
+        RecordState old = entry.Elements!.Register;
+        Cell delta = CellDelta.Remove(old.ToCell(), Dot);
+        int token = BeginRecord(entry, StorageKeys.RegisterTag, default);
+        delta.Write(effects.Body);
+        EndRecord(token);
+        _hasRemoved = true;
+        return RecordState.From(Joined(old, delta, entry.Partition));
+    }
+
+    public RecordState Expire(
+        KeyEntry entry, byte tag, ReadOnlySpan<byte> element, in RecordState old, long deadline)
+    {
+        RenewStamp(old);
+        int token = BeginRecord(entry, tag, element);
+        RecordState state;
+        if (deadline != Cell.NoDeadline && SaysAlone(old, tag))
+        {
+            var given = new CellDeadline(Dot.Origin, Dot.Stamp, deadline);
+            CellCodec.WriteExpire(effects.Body, given);
+            state = old.IsVisible ? old : RecordState.Register(given);
+            state.Deadline = deadline;
+            state.DeadlineStamp = Dot.Stamp;
+        }
+        else
+        {
+            Cell delta = CellDelta.Expire(old.ToCell(), Dot, deadline);
+            Shipped(old, delta).Write(effects.Body);
+            state = RecordState.From(Joined(old, delta, entry.Partition));
+
+            if (old.Payload is not null)
+            {
+                // The value is the same, with what was computed from it.
+                (state.Payload, state.Length) = (old.Payload, old.Length);
+            }
+        }
+
+        EndRecord(token);
+        return state;
+    }
+
+    /// <summary>Deletes a collection as one vector: everything this node has applied, up to and with this write.
+    /// </summary>
+    /// <param name="entry">The key.</param>
+    /// <param name="beyond">What is deleted beyond that.</param>
+    /// <param name="retires">See <see cref="JournalEntry.Retires"/>.</param>
+    /// <returns>The vector.</returns>
+    public VersionVector Clear(KeyEntry entry, VersionVector? beyond = null, bool retires = false)
+    {
+        VersionVector clear = context.AppliedWith(entry.Partition, Dot);
+        if (beyond is not null)
+        {
+            clear.Join(beyond);
+        }
+
+        int token = BeginRecord(entry, JournalEntry.ClearTag, retires ? JournalEntry.Retires : default);
+        clear.Write(effects.Body.Reserve(clear.EncodedLength));
+        EndRecord(token);
+        _hasRemoved = true;
+        return clear;
+    }
+
+    /// <summary>Writes a range tombstone.</summary>
+    public void RemoveRange(KeyEntry entry, RangeTombstone range)
+    {
+        int token = BeginRecord(entry, RangeTombstone.Tag, range.ToElement());
+        range.Vector.Write(effects.Body.Reserve(range.Vector.EncodedLength));
+        EndRecord(token);
+        _hasRemoved = true;
+    }
+
+    /// <summary>Writes a <see cref="HeadMove"/>.</summary>
+    public void Move(KeyEntry source, KeyEntry destination) =>
+        EndRecord(effects.BeginRecord(source.Partition, source.Name, JournalEntry.MoveTag, destination.Name));
+
+    /// <summary>Writes a <see cref="ValueMove"/>.</summary>
+    /// <returns>The new dot of the value.</returns>
+    public Dot MoveValue(KeyEntry source, KeyEntry destination)
+    {
+        Renew();
+        int token = effects.BeginRecord(source.Partition, source.Name, JournalEntry.ValueMoveTag, destination.Name);
+        CellCodec.WriteSimple(effects.Body, Dot, Cell.NoDeadline, payload: default);
+        EndRecord(token);
+        _hasRemoved = true;
+        return Dot;
+    }
+
+    /// <summary>Writes a <see cref="PublishRecord"/>, under a new timestamp.</summary>
+    public PublishRecord Publish(KeyEntry result, KeyEntry key, VersionVector deleted, ulong digest, long deadline)
+    {
+        Renew();
+        var record = new PublishRecord(key.Partition, key.Name, result.Name, deleted, Dot, digest, deadline);
+        int token = effects.BeginRecord(key.Partition, key.Name, PublishRecord.Tag, result.Name);
+        record.WriteDelta(effects.Body);
+        EndRecord(token);
+        return record;
+    }
+
+    /// <summary>Resets the slots that other nodes have in a deleted counter.</summary>
+    /// <param name="entry">The key.</param>
+    /// <param name="kind">The element's kind.</param>
+    /// <param name="element">Its name.</param>
+    /// <param name="old">The record that the key has now.</param>
+    /// <param name="slots">The slots as the delete saw them.</param>
+    public RecordState Reset(
+        KeyEntry entry, RecordKind kind, ReadOnlySpan<byte> element, in RecordState old, IEnumerable<CounterSlot> slots)
+    {
+        var delta = new Cell();
+        foreach (CounterSlot slot in slots)
+        {
+            delta.AddSlot(slot.Reset(), Dot.Stamp);
+        }
+
+        effects.EndKey();
+        return Join(entry, kind, element, old, delta);
+    }
+
+    /// <summary>Writes an <see cref="OverwriteRecord"/>.</summary>
+    public void Overwrite(KeyEntry entry, ReadOnlySpan<byte> element)
+    {
+        var none = new VersionVector();
+        int token = BeginRecord(entry, JournalEntry.ClearTag, element);
+        none.Write(effects.Body.Reserve(none.EncodedLength));
+        EndRecord(token);
+    }
+
+    /// <summary>Deletes everything this node has applied, up to and with this write.</summary>
+    /// <returns>What is to be remembered of it once it is committed.</returns>
+    /// <param name="space">The one space of keys that is meant, if not all are.</param>
+    public PendingClear ClearEverything(int? space = null)
+    {
+        ClearVector clear = context.AppliedEverywhere(Dot);
+        clear.Space = space;
+        int token = effects.BeginRecord(JournalEntry.EveryPartition, [], JournalEntry.ClearTag, default);
+        clear.Write(effects.Body);
+        EndRecord(token);
+        _hasRemoved = true;
+        return new PendingClear(JournalEntry.EveryPartition, [], clear, Dot.Stamp);
+    }
+
+    /// <summary>Says at the beginning of the entry what time it was.</summary>
+    public void TellMoment(KeyEntry entry, long unixMilliseconds)
+    {
+        int from = effects.Body.Length;
+        JournalEntry.WriteMoment(effects.Body, entry.Partition, entry.Name, unixMilliseconds);
+        effects.PutFirst(from);
+        effects.Records++;
+    }
+
+    /// <summary>The record of a plain write.</summary>
+    public RecordState Plain(byte[] payload, long deadline, Stamp inserted = default) => new()
+    {
+        Payload = payload,
+        Length = payload.Length,
+        Origin = Dot.Origin,
+        Stamp = Dot.Stamp,
+        Generation = inserted,
+        Deadline = deadline,
+        DeadlineStamp = deadline == Cell.NoDeadline ? Stamp.Zero : Dot.Stamp,
+    };
+
+    private static bool KeepsOrder(KeyEntry entry, RecordKind kind) =>
+        kind.InsertionOrderMax > 0 && (entry.Elements?.CountOf(kind.Tag) ?? 0) <= kind.InsertionOrderMax;
+
+    /// <summary>Journals a delta and joins it into a record.</summary>
+    private RecordState Join(
+        KeyEntry entry, RecordKind kind, ReadOnlySpan<byte> element, in RecordState old, Cell delta)
+    {
+        if (old.HasCounter)
+        {
+            // A reset may become a row with the key's name, after the commit. The size of the entry is all that limits those.
+            effects.EndKey();
+        }
+
+        int token = BeginRecord(entry, kind.Tag, element);
+        Shipped(old, delta).Write(effects.Body);
+        EndRecord(token);
+        return RecordState.From(Joined(old, delta, entry.Partition));
+    }
+
+    /// <summary>The way of nearly every INCR: a counter that this node alone has written and that fits the fields.
+    /// </summary>
+    private bool TryCount(in RecordState old, CounterSum amount, out RecordState counted)
+    {
+        counted = default;
+        bool isOwn = old.IsEmpty || (old.IsCounter && old.Origin == Dot.Origin);
+        if (!isOwn || !amount.IsInteger || !amount.TryGetInteger(out Int128 added))
+        {
+            return false;
+        }
+
+        Int128 total = old.Total + added;
+        if (total < long.MinValue || total > long.MaxValue)
+        {
+            return false;
+        }
+
+        counted = RecordState.Counter(Dot, old.IsEmpty ? Dot.Stamp : old.Generation, (long)total);
+        (counted.Deadline, counted.DeadlineStamp) = (old.Deadline, old.DeadlineStamp);
+        return true;
+    }
+
+    /// <summary>Whether a record lies in the fields, and what its removal says would be pruned at once.</summary>
+    private bool LeavesNoTombstone(ushort partition, in RecordState old, Dot? deadline) =>
+        (old.IsCounter
+            ? Stamp.Max(old.Stamp, Dot.Stamp) <= context.StableIn(partition) && context.IsActive(partition, old.Origin)
+            : old.IsPlain && context.IsSettled(partition, old.Dot)) &&
+        (deadline is not { } given || context.IsSettled(partition, given));
+
+    /// <summary>Whether a new deadline of the call takes the place of all that a record, or the register of a
+    /// collection, says of deadlines.</summary>
+    private bool SaysAlone(in RecordState old, byte tag) => old.IsEmpty
+        ? tag == StorageKeys.RegisterTag
+        : old.Cell is null && old.Origin == Dot.Origin && old.DeadlineStamp < Dot.Stamp;
+
+    /// <summary>What others get: the delta, and nothing that its writer only knows.</summary>
+    private Cell Shipped(in RecordState old, Cell delta)
+    {
+        if (!context.Faults.HasFlag(ReplicationFault.ShipMerged))
+        {
+            return delta;
+        }
+
+        Cell all = old.ToCell();
+        all.Join(delta);
+        return all;
+    }
+
+    private Cell Joined(in RecordState old, Cell delta, ushort partition)
+    {
+        Cell cell = old.ToCell();
+        cell.Join(delta);
+        context.PurgeRule.Prune(cell, partition);
+        return cell;
+    }
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private int BeginRecord(KeyEntry entry, byte tag, ReadOnlySpan<byte> element)
+    {
+        effects.Refusal ??= effects.RefusalOf(tag);
+        return effects.BeginRecord(entry.Partition, entry.Name, tag, element);
+    }
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private void EndRecord(int token)
+    {
+        JournalEntry.EndRecord(effects.Body, token);
+        effects.Records++;
+    }
+}

@@ -1,0 +1,91 @@
+namespace Marekvs.Storage.Engine;
+
+/// <summary>How many visible elements a collection has of each kind. Most have one kind, or two with an index: these are
+/// counted in the fields, others in an array. Looking through so few is the fastest way to find one.</summary>
+internal struct ElementCounts
+{
+    private long _first;
+    private long _second;
+    private (byte Tag, long Count)[]? _others;
+    private byte _firstTag;
+    private byte _secondTag;
+
+    // Of the two places in the fields.
+    private byte _taken;
+
+    /// <summary>Of all kinds.</summary>
+    public long Total { get; private set; }
+
+    /// <summary>How many kinds there are or were.</summary>
+    public readonly int Kinds => _taken + (_others?.Length ?? 0);
+
+    /// <summary>One of these, in the order in which they came.</summary>
+    public readonly (byte Tag, long Count) this[int index] =>
+        index == 0 ? (_firstTag, _first) : index == 1 ? (_secondTag, _second) : _others![index - 2];
+
+    /// <summary>The least tag from one on of which there are some; null when there is none.</summary>
+    public readonly byte? FirstFrom(int tag)
+    {
+        int least = int.MaxValue;
+        for (int i = 0; i < Kinds; i++)
+        {
+            least = this[i].Count > 0 && this[i].Tag >= tag ? Math.Min(least, this[i].Tag) : least;
+        }
+
+        return least == int.MaxValue ? null : (byte)least;
+    }
+
+    public readonly long Of(byte tag)
+    {
+        if (_taken > 0 && tag == _firstTag)
+        {
+            return _first;
+        }
+
+        if (_taken > 1 && tag == _secondTag)
+        {
+            return _second;
+        }
+
+        foreach ((byte other, long count) in _others.AsSpan())
+        {
+            if (other == tag)
+            {
+                return count;
+            }
+        }
+
+        return 0;
+    }
+
+    public void Add(byte tag, long change)
+    {
+        Total += change;
+        if (_taken == 0 || tag == _firstTag)
+        {
+            (_firstTag, _first, _taken) = (tag, _first + change, Math.Max(_taken, (byte)1));
+        }
+        else if (_taken == 1 || tag == _secondTag)
+        {
+            (_secondTag, _second, _taken) = (tag, _second + change, 2);
+        }
+        else
+        {
+            AddToOthers(tag, change);
+        }
+    }
+
+    private void AddToOthers(byte tag, long change)
+    {
+        foreach (ref (byte Tag, long Count) kind in _others.AsSpan())
+        {
+            if (kind.Tag == tag)
+            {
+                kind.Count += change;
+                return;
+            }
+        }
+
+        _others = [.. _others ?? [], (tag, change)];
+    }
+}

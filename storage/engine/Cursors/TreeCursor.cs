@@ -1,0 +1,83 @@
+using Marekvs.Abstractions.Records;
+
+namespace Marekvs.Storage.Engine;
+
+/// <summary>Walks a resident collection; used for one walk after the other.</summary>
+internal sealed class TreeCursor(ICursorContext call) : RecordCursor(call, kind: null)
+{
+    private Collection? _elements;
+    private byte _tag;
+    private bool _reverse;
+    private ElementTree.Position _next;
+    private ElementTree.Position _current;
+    private byte[]? _removed;
+    private RecordState _unpacked;
+
+    public override ReadOnlySpan<byte> Element => _current.NameOf(Kind);
+
+    public override ulong Position => ElementSuffix.HashIn(_current.SuffixBytes);
+
+    public override ElementValue Value => _current.ToValue();
+
+    public override byte[] Suffix => _current.Suffix;
+
+    public override ref readonly RecordState State
+    {
+        get
+        {
+            _unpacked = _current.State;
+            return ref _unpacked;
+        }
+    }
+
+    public override bool IsSeen => _current.IsPacked || Call.IsSeen(_current.Unpacked);
+
+    protected override bool IsVisible => _current.IsVisible;
+
+    /// <summary>Begins a walk.</summary>
+    /// <param name="elements">What to walk through.</param>
+    /// <param name="kind">The elements' kind, or null for derived records of the engine's own.</param>
+    /// <param name="tag">Its tag.</param>
+    /// <param name="first">Where to begin.</param>
+    /// <param name="reverse">From there down.</param>
+    public void Open(Collection? elements, RecordKind? kind, byte tag, ElementTree.Position first, bool reverse)
+    {
+        (_elements, Kind, _tag, _next, _reverse) = (elements, kind, tag, first, reverse);
+        (_current, _removed, _unpacked) = (default, null, default);
+    }
+
+    /// <summary>Lets go of what it walked through.</summary>
+    public void Close() => Open(null, null, tag: 0, default, reverse: false);
+
+    public override void Resume(byte[] removed) => _removed = removed;
+
+    public override bool Step()
+    {
+        if (_removed is not null)
+        {
+            _next = _reverse ? _elements!.Tree.SeekBefore(_removed) : _elements!.Tree.Seek(_removed);
+            _removed = null;
+        }
+
+        if (!_next.IsValid || _next.Tag != _tag)
+        {
+            _next = default;
+            return false;
+        }
+
+        _current = _next;
+        _next = _reverse ? _next.Previous() : _next.Next();
+        return true;
+    }
+
+    protected override bool StepOverTombstones()
+    {
+        bool hasRecord = Step();
+        if (hasRecord && !_current.IsVisible)
+        {
+            _next = _elements!.Tree.VisibleFrom(_next, _reverse);
+        }
+
+        return hasRecord;
+    }
+}

@@ -1,0 +1,46 @@
+using System.Runtime.CompilerServices;
+using System.Runtime.Intrinsics.X86;
+
+namespace Marekvs.Storage.Engine;
+
+/// <summary>Has the processor fetch memory that is wanted soon, without waiting for it.</summary>
+/// <remarks>A fetch of any address is harmless: of null, beyond an object, or where one lay before the collector moved it.
+/// Where .NET has no instruction for it, the first line of an object is read instead.</remarks>
+internal static unsafe class CacheLines
+{
+    private const int LineBytes = 64;
+
+    /// <summary>Fetches the line that something lies in.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public static void Fetch<T>(ref T place) => Fetch((byte*)Unsafe.AsPointer(ref place), lines: 1);
+
+    /// <summary>Prefetches an element without reading the array's length. An index out of range does no harm.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public static void FetchElement(ulong[] array, int index) =>
+        Fetch((byte*)Unsafe.As<ulong[], nint>(ref array) + (2 * sizeof(nint)) + ((nint)index * sizeof(ulong)), lines: 1);
+
+    /// <summary>Fetches the first lines of an object.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public static void Fetch(object? target, int lines)
+    {
+        if (Sse.IsSupported)
+        {
+            Fetch((byte*)Unsafe.As<object?, nint>(ref target), lines);
+        }
+        else
+        {
+            GC.KeepAlive(target?.GetType());
+        }
+    }
+
+    /// <summary>Fetches lines from an address on.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public static void Fetch(byte* address, int lines)
+    {
+        // An address without memory costs a walk through the page tables each time.
+        for (int i = 0; Sse.IsSupported && address is not null && i < lines; i++)
+        {
+            Sse.Prefetch0(address + (i * LineBytes));
+        }
+    }
+}

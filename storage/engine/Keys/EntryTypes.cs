@@ -1,0 +1,28 @@
+using Marekvs.Abstractions.Records;
+
+namespace Marekvs.Storage.Engine;
+
+/// <summary>Derives a key's type from its records.</summary>
+internal static class EntryTypes
+{
+    /// <summary>The type that a key shows, or null when it has no content: of several that concurrent writes made, the first
+    /// in order masks the others.</summary>
+    public static KeyType? TypeOf(this KeyTypeCatalog types, KeyEntry entry)
+    {
+        if (entry.Value.IsVisible)
+        {
+            return types.Single;
+        }
+
+        // Any independent element determines the type, not only the counted ones: a stream that is deleted on one node and
+        // appended to on another keeps entries without a head.
+        KeyType? first = null;
+        for (int i = 0; i < entry.Elements?.Counts.Kinds; i++)
+        {
+            (byte tag, long count) = entry.Elements.Counts[i];
+            first = count > 0 ? types.Shown(first, tag) : first;
+        }
+
+        return first;
+    }
+}

@@ -1,0 +1,198 @@
+using System.IO.Hashing;
+using Marekvs.Abstractions.Crdt;
+using Marekvs.Abstractions.Records;
+
+namespace Marekvs.Storage.Engine;
+
+/// <summary>
+/// A key held in memory. An entry without content is also an answer: the key is known to be absent, or is deleted and
+/// the store does not know it yet. Everything here is guarded by the lock of the key's shard.
+/// </summary>
+internal sealed class KeyEntry : KeyHandle
+{
+    private const int FixedCost = 200;
+
+    public KeyEntry(byte[] name, ulong hash, ushort partition)
+    {
+        DigestSeed = (long)XxHash3.HashToUInt64(name);
+        Name = name;
+        Role = HiddenName.RoleOf(name);
+        Hash = hash;
+        Partition = partition;
+        StoredAttention = Cell.NoDeadline;
+        QueuedAttention = Cell.NoDeadline;
+    }
+
+    public byte[] Name { get; }
+
+    public KeyRole Role { get; }
+
+    /// <summary>Whether it is one of the <see cref="HiddenKeys"/>.</summary>
+    public bool IsHidden => Role != KeyRole.Client;
+
+    /// <summary>Whether it belongs in the number of keys, expired or not.</summary>
+    public bool IsClientKey => HasContent && !IsHidden;
+
+    /// <summary>See <see cref="KeyHash"/>.</summary>
+    public ulong Hash { get; private set; }
+
+    public ushort Partition { get; private set; }
+
+    /// <summary>Hash of the name that is the same on every node.</summary>
+    public long DigestSeed { get; private set; }
+
+    /// <summary>The index that holds it; null for a private copy, and once it is dropped.</summary>
+    public SliceIndex? Index;
+
+    /// <summary>Its position in the shard's <see cref="EntryList"/>.</summary>
+    public int Position;
+
+    /// <summary>The record of the single-record type.</summary>
+    public RecordState Value;
+
+    /// <summary>The records of every other type.</summary>
+    public Collection? Elements;
+
+    /// <summary>Changed since the last checkpoint took it.</summary>
+    public bool IsDirty;
+
+    /// <summary>In a batch the store has not confirmed yet.</summary>
+    public bool IsFlushing;
+
+    /// <summary>Touched by the running call.</summary>
+    public bool IsTouched;
+
+    /// <summary>Used since the eviction hand passed.</summary>
+    public bool IsUsed;
+
+    /// <summary>The store has nothing of this key and never had: it was made since the last checkpoint.</summary>
+    public bool IsUnwritten;
+
+    /// <summary>The store may have a row for this key under <see cref="StorageKeys.LargeValues"/>.</summary>
+    public bool HasLargeValueRow;
+
+    /// <summary>The payloads that the store has under <see cref="StorageKeys.ValuePages"/>; null for none.</summary>
+    public StoredValue[]? StoredValues;
+
+    /// <summary>Null for none. While there are some, the key is listed in the <see cref="TombstoneTable"/>.</summary>
+    public IncomingValues? Incoming;
+
+    /// <summary>Counted in the number of keys.</summary>
+    public bool IsCounted;
+
+    /// <summary>Counted in the number of keys with a deadline.</summary>
+    public bool HasCountedDeadline;
+
+    /// <summary>All elements were past deadlines of their own when the running call opened the key: readers see none.
+    /// </summary>
+    public bool IsHollow;
+
+    /// <summary>Listed in <see cref="Shard.Recent"/> or <see cref="Shard.Hot"/>.</summary>
+    public bool IsListed;
+
+    /// <summary>Whether it no longer stands for its key, which was packed, unloaded or flushed.</summary>
+    public bool IsDropped
+    {
+        get => field || Index is { IsDetached: true };
+        set;
+    }
+
+    /// <summary>What a deadline ended that had passed when it was heard of, and does not count until it is certain that
+    /// nobody cancelled it in time. Until then readers see only what came later.</summary>
+    public CellEnding? Doubt;
+
+    /// <summary>The <see cref="Attention"/> the store's index has.</summary>
+    public long StoredAttention;
+
+    /// <summary>The <see cref="Attention"/> the in-memory queue has.</summary>
+    public long QueuedAttention;
+
+    /// <summary>The place in that queue, -1 for none; the queue's own.</summary>
+    public int QueueSlot = -1;
+
+    /// <summary>Parked calls this key was brought in for: it stays until they have run. Changed atomically, since a call
+    /// may be given up outside the lock.</summary>
+    public int Pins;
+
+    /// <summary>The latest flush for which it was swept; see <see cref="UnsweptSlices"/>.</summary>
+    public int SweptFlush;
+
+    /// <summary>Unix seconds of the last use.</summary>
+    public uint LastUsedSeconds;
+
+    /// <summary>What this node itself wrote of the key is stamped up to here.</summary>
+    public Stamp WrittenThrough;
+
+    /// <summary>Bytes last accounted for.</summary>
+    public long AccountedCost;
+
+    /// <summary>Grows with every committed change; WATCH compares it.</summary>
+    public long Version;
+
+    /// <summary>Whether memory may let go of it: it is not ahead of the store, and not in use.</summary>
+    public bool MayGo => !IsDirty && !IsHeld;
+
+    /// <summary>Whether a call or a checkpoint refers to this object.</summary>
+    public bool IsHeld => IsFlushing || IsTouched || Volatile.Read(ref Pins) != 0;
+
+    public bool HasContent => Value.IsVisible || (Elements is not null && Elements.HasContent);
+
+    /// <summary>See <see cref="Collection.Damaged"/>.</summary>
+    public bool IsDamaged => Elements is { DamagedBundle: not null };
+
+    /// <summary>Whether it has dependent records and nothing else: the key does not exist. Like any key with records but no content, it is
+    /// listed in the <see cref="TombstoneTable"/>, under its register.</summary>
+    public bool IsOrphaned => Elements is { HasDependents: true } && !HasContent;
+
+    /// <summary>Neither content nor a tombstone: nothing to store.</summary>
+    public bool IsBlank => Value.IsEmpty && (Elements is null || Elements.IsBlank) && Incoming is null;
+
+    /// <summary>The deadline that its records give the key: of the value when there is one, else of the collection.</summary>
+    public long GivenDeadline => HasValue ? Value.Deadline : Elements?.Register.Deadline ?? Cell.NoDeadline;
+
+    /// <summary>When the deadline was given, or given again: all that was written until then goes with it.</summary>
+    public Stamp DeadlineGivenAt => GivenAt(HasValue ? Value : Elements?.Register ?? default);
+
+    /// <summary>The deadline that counts.</summary>
+    public long Deadline => GivenDeadline is var given && given != Doubt?.Deadline ? given : Cell.NoDeadline;
+
+    public bool HasDoubtedDeadline => Doubt is not null && Doubt.Deadline == GivenDeadline;
+
+    /// <summary>When the key has to be looked at: its own deadline passes or, maybe, one of an element.</summary>
+    public long Attention => IsHidden ? Cell.NoDeadline : Math.Min(Deadline, Elements?.NextDeadline ?? Cell.NoDeadline);
+
+    public long Cost => FixedCost + Name.Length + Value.Cost + (Elements?.Cost ?? 0) + (Incoming?.Cost ?? 0);
+
+    /// <summary>Stands for another key from now on, whose name nobody asks for.</summary>
+    public void StandFor(ulong hash, ushort partition, long digestSeed) =>
+        (Hash, Partition, DigestSeed) = (hash, partition, digestSeed);
+
+    public bool IsExpired(long now) => Deadline <= now;
+
+    /// <summary>Whether all elements are past deadlines of their own, so that readers see no key. They are kept until
+    /// nobody can have prolonged their lives unheard.</summary>
+    public bool IsAllDue(Moment now) => Elements is { } elements && !Value.IsVisible && elements.IsAllDue(now);
+
+    /// <summary>Whether readers see the key.</summary>
+    public bool IsLive(Moment now) => IsClientKey && !now.IsPast(Deadline) && !IsAllDue(now);
+
+    /// <summary>Whether there is a value, be it one that is hidden until a doubt has ended.</summary>
+    private bool HasValue => Value.IsVisible || Value.IsHiding;
+
+    /// <summary>When a record was last given its deadline.</summary>
+    public static Stamp GivenAt(in RecordState state)
+    {
+        if (state.Cell is null)
+        {
+            return state.Deadline == Cell.NoDeadline ? Stamp.Zero : state.DeadlineStamp;
+        }
+
+        Stamp newest = Stamp.Zero;
+        foreach (CellDeadline entry in state.Cell.Deadlines)
+        {
+            newest = entry.Deadline == state.Deadline ? Stamp.Max(newest, entry.Stamp) : newest;
+        }
+
+        return newest;
+    }
+}

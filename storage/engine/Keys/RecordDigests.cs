@@ -1,0 +1,108 @@
+using System.IO.Hashing;
+using System.Runtime.CompilerServices;
+using Marekvs.Abstractions.Crdt;
+
+namespace Marekvs.Storage.Engine;
+
+/// <summary>What records contribute to the digest of their partition: the same on every node. One object serves one
+/// thread at a time.</summary>
+internal sealed class RecordDigests(KeyTypeCatalog types)
+{
+    private readonly RecordWriter _input = new(64);
+
+    /// <summary>Where a record is, as far as digests go.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    public static ulong AddressOf(KeyEntry entry, ReadOnlySpan<byte> suffix) =>
+        XxHash3.HashToUInt64(suffix, entry.DigestSeed);
+
+    /// <summary>What a key contributes.</summary>
+    public ulong Of(KeyEntry entry)
+    {
+        if (entry.Role == KeyRole.Retired)
+        {
+            return 0;
+        }
+
+        ulong all = entry.Elements?.DigestSum ?? 0;
+        return types.Single is { } single ? all ^ ChangeOf(entry, [single.Kind.Tag], entry.Value, default) : all;
+    }
+
+    /// <summary>What the time to live of a collection contributes.</summary>
+    public ulong OfRegister(KeyEntry entry) => ChangeOf(entry, [StorageKeys.RegisterTag], entry.Elements!.Register, default);
+
+    /// <summary>What one record of a collection contributes.</summary>
+    public ulong Of(KeyEntry entry, in StoredElement record) => ChangeOf(entry, record.Suffix, record.State, default);
+
+    /// <summary>What a record at an address contributes.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    public ulong Of(ulong address, byte tag, in RecordState state)
+    {
+        if (state.IsEmpty)
+        {
+            return 0;
+        }
+
+        _input.Clear();
+        state.WriteDigestInput(_input);
+        if (_input.Length == 0)
+        {
+            return 0;
+        }
+
+        if (types.KindOf(tag)?.Merge is not null)
+        {
+            _input.WriteBytes(state.Hiding(null).Visible);
+        }
+
+        return XxHash3.HashToUInt64(_input.Written, (long)address);
+    }
+
+    /// <summary>What the records of a collection contribute, computed anew; all of it is resident.</summary>
+    public ulong SumOf(KeyEntry entry)
+    {
+        Collection elements = entry.Elements!;
+        ulong sum = OfRegister(entry);
+        for (ElementTree.Position at = elements.Tree.First(); at.IsValid; at = at.Next())
+        {
+            sum ^= types.IsDerived(at.Tag) ? 0 : ChangeOf(entry, at.SuffixBytes, at.State, default);
+        }
+
+        return sum;
+    }
+
+    /// <summary>What the elements of a bundle contribute under a key's <see cref="KeyEntry.DigestSeed"/>.</summary>
+    public ulong SumOf(BundleReader bundle, long seed)
+    {
+        ulong sum = 0;
+        for (int row = 0; row < bundle.Count; row++)
+        {
+            byte tag = bundle.TagAt(row);
+            sum ^= types.IsDerived(tag) ? 0 : Of(XxHash3.HashToUInt64(bundle.SuffixAt(row), seed), tag, bundle.BorrowStateAt(row));
+        }
+
+        return sum;
+    }
+
+    /// <summary>Gives a collection that was just read from a bundle its digest. Most writes only toggle it, so a view's is deferred.</summary>
+    public void Restore(KeyEntry entry)
+    {
+        if (entry.Elements is { Tree.View: { } bundle } elements)
+        {
+            elements.DeferDigest(OfRegister(entry), bundle, entry.DigestSeed);
+        }
+        else
+        {
+            entry.Elements?.DigestSum = SumOf(entry);
+        }
+    }
+
+    /// <summary>By how much the digest changes when a record does.</summary>
+    public ulong ChangeOf(KeyEntry entry, ReadOnlySpan<byte> suffix, in RecordState was, in RecordState state)
+    {
+        ulong address = entry.Elements is { DigestSeed: not 0 and long seed } &&
+            suffix[0] != StorageKeys.RegisterTag && suffix[0] != types.Single?.Kind.Tag
+            ? XxHash3.HashToUInt64(suffix, seed)
+            : AddressOf(entry, suffix);
+        return Of(address, suffix[0], was) ^ Of(address, suffix[0], state);
+    }
+}

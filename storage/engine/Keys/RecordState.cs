@@ -1,0 +1,475 @@
+using System.Runtime.InteropServices;
+using Marekvs.Abstractions;
+using Marekvs.Abstractions.Crdt;
+using Marekvs.Abstractions.Records;
+
+namespace Marekvs.Storage.Engine;
+
+/// <summary>
+/// One record in memory. The common ones are held in the fields: a single live, unmarked dot, or a counter that one origin
+/// alone has written, in 64 bits, each with at most one deadline of the same origin; and a deadline without a value, the
+/// time to live of a collection. Anything richer is a <see cref="Cell"/>, and the fields then mirror what a reader sees.
+/// </summary>
+internal struct RecordState
+{
+    /// <summary>The visible payload in its first <see cref="Length"/> bytes; null when nothing or only a counter is
+    /// visible. Owned by this record, or by its <see cref="Patched"/>: a shorter or equal value may be written into that
+    /// of a plain one in place. It is empty if the value is <see cref="Paged"/>, and <see cref="Visible"/> then throws.</summary>
+    public byte[]? Payload;
+
+    /// <summary>Bytes of <see cref="Payload"/> in use; <see cref="CounterLength"/> marks a counter in the fields,
+    /// <see cref="DeadlineLength"/> a deadline.</summary>
+    public int Length;
+
+    private const int CounterLength = -1;
+    private const int DeadlineLength = -2;
+
+    /// <summary>Who wrote the visible payload.</summary>
+    public Origin Origin;
+
+    /// <summary>When.</summary>
+    public Stamp Stamp;
+
+    /// <summary>The total of a counter in the fields, whose newest update is <see cref="Stamp"/>.</summary>
+    public long Total;
+
+    /// <summary>Its first. Of a plain value, <see cref="CellDot.Inserted"/>.</summary>
+    public Stamp Generation;
+
+    // The effective deadline plus one, so that a default record has none.
+    private long _deadline;
+
+    /// <summary>The stamp of the deadline's register entry, when the fields hold the whole record.</summary>
+    public Stamp DeadlineStamp;
+
+    /// <summary>The whole lattice element when the fields cannot hold it.</summary>
+    public Cell? Cell;
+
+    /// <summary>A derived record: it is there, and that is all it says.</summary>
+    public static RecordState Derived { get; } = new() { Payload = [] };
+
+    /// <summary>The effective deadline, or <see cref="Cell.NoDeadline"/>.</summary>
+    public long Deadline
+    {
+        readonly get => _deadline == 0 ? Cell.NoDeadline : _deadline - 1;
+        set => _deadline = value == Cell.NoDeadline ? 0 : value + 1;
+    }
+
+    public readonly bool IsEmpty => Payload is null && Cell is null && Length >= 0;
+
+    public readonly bool IsVisible => Payload is not null || IsCounter || Cell is { HasCounter: true };
+
+    /// <summary>Whether it holds something that no reader sees, and that can be forgotten later.</summary>
+    public readonly bool IsTombstone => Cell is { HasMarkers: true } || (!IsVisible && !IsEmpty);
+
+    /// <summary>Whether something in it is not shown until a doubt in a deadline has ended.</summary>
+    public readonly bool IsHiding => Cell is { Ending: not null };
+
+    /// <summary>Whether this is a counter in the fields.</summary>
+    public readonly bool IsCounter => Length == CounterLength;
+
+    /// <summary>Whether this is a deadline in the fields: <see cref="DeadlineStamp"/> is its stamp.</summary>
+    public readonly bool IsDeadline => Length == DeadlineLength;
+
+    /// <summary>Whether a write of the same origin simply takes this record's place: nothing, or one live dot.</summary>
+    public readonly bool IsPlain => Cell is null && Length >= 0;
+
+    /// <summary>Whether increments add to what is visible.</summary>
+    public readonly bool HasCounter => IsCounter || Cell is { HasCounter: true };
+
+    /// <summary>What they add.</summary>
+    public readonly CounterSum CounterWorth =>
+        IsCounter ? new CounterSum((Int128)Total) : Cell?.CounterWorth ?? default;
+
+    public readonly ReadOnlySpan<byte> Visible => Payload is null ? default : Payload.AsSpan(0, Length);
+
+    public readonly Dot Dot => new(Stamp, Origin);
+
+    /// <summary>The sort key of a visible element in insertion order.</summary>
+    public readonly Stamp Inserted => Cell?.Inserted ?? (Generation == Stamp.Zero ? Stamp : Generation);
+
+    /// <summary>The oldest write of a record that lies in the fields.</summary>
+    public readonly Dot FirstDot
+    {
+        get
+        {
+            Stamp first = IsCounter ? Generation : Stamp;
+            return new Dot(Deadline != Cell.NoDeadline && (IsDeadline || DeadlineStamp < first) ? DeadlineStamp : first, Origin);
+        }
+    }
+
+    /// <summary>The newest.</summary>
+    public readonly Dot LastDot => new(Stamp.Max(Stamp, DeadlineStamp), Origin);
+
+    /// <summary>The visible value, if patches were joined into it.</summary>
+    public readonly PatchedValue? Patched => Cell is not null && TryGetLive(Dot, out CellDot dot) ? dot.Patched : null;
+
+    /// <summary>The visible value, if it is not in memory as a whole.</summary>
+    public readonly PagedValue? Paged => Cell is not null && TryGetLive(Dot, out CellDot dot) ? dot.Paged : null;
+
+    /// <summary>Whether one of its values, visible or not, is paged.</summary>
+    public readonly bool HasPages => Cell is not null && SumOverPaged(static _ => 1) > 0;
+
+    /// <summary>The length of those values.</summary>
+    public readonly long PagedBytes => SumOverPaged(static value => value.Length);
+
+    /// <summary>The same record with all its values in memory, read from the store on this thread.</summary>
+    public readonly RecordState Load() => HasPages ? From(Cell!.WithDots(static dot => dot.Load()), sharesPayload: true) : this;
+
+    /// <summary>See <see cref="Cell.WithDots"/>. Unlike <see cref="ToCell"/> it copies no payload.</summary>
+    public readonly Cell WithDots(Func<CellDot, CellDot> change)
+    {
+        if (Cell is not null || Payload is null)
+        {
+            return ToCell().WithDots(change);
+        }
+
+        ReadOnlyMemory<byte> payload = Payload.AsMemory(0, Length);
+        return (this with { Length = 0 }).ToCell().WithDots(dot => change(dot with { Payload = payload }));
+    }
+
+    /// <summary>See <see cref="PagedValue.Trim"/>.</summary>
+    public readonly void TrimPages()
+    {
+        for (int i = 0; i < Cell?.Dots.Count; i++)
+        {
+            Cell.Dots[i].Paged?.Trim();
+        }
+    }
+
+    /// <summary>Finds a live dot, visible or not; its payload is not copied.</summary>
+    public readonly bool TryGetLive(Dot dot, out CellDot live)
+    {
+        live = Cell is null && Payload is not null
+            ? new CellDot(Origin, Stamp, DotState.Live, Payload.AsMemory(0, Length))
+            : default;
+        for (int i = 0; i < Cell?.Dots.Count && live.Dot != dot; i++)
+        {
+            live = Cell.Dots[i];
+        }
+
+        return live.IsLive && live.Dot == dot;
+    }
+
+    /// <summary>Whether the newest write of the dot's origin is the dot's own.</summary>
+    public readonly bool IsWrittenBy(Dot dot)
+    {
+        if (Cell is null)
+        {
+            return !IsEmpty && Dot == dot;
+        }
+
+        for (int i = 0; i < Cell.Dots.Count; i++)
+        {
+            if (Cell.Dots[i].Dot == dot)
+            {
+                return true;
+            }
+        }
+
+        return Cell.FindSlot(dot.Origin) is { } slot && slot.Updated == dot.Stamp;
+    }
+
+    public readonly int Cost => (Payload is null ? 0 : Payload.Length + 24) +
+        (Cell is null ? 0 : 200 + (Cell.Slots.Count * 160) + (Cell.Dots.Count * 64) + (Cell.Deadlines.Count * 24) +
+            (Patched?.Overhead ?? 0) + (int)Math.Min(int.MaxValue / 2, CellPayloadBytes(withVisible: true) + SumOverPaged(static value => value.Cost)));
+
+    /// <summary>The length of the values in memory that have lost to a concurrent write.</summary>
+    public readonly long SiblingBytes => CellPayloadBytes(withVisible: false);
+
+    /// <summary>What is left when everything live is gone: removals of what has yet to arrive.</summary>
+    public readonly RecordState Tombstones
+    {
+        get
+        {
+            if (Cell is not { HasMarkers: true })
+            {
+                return default;
+            }
+
+            Cell tombstones = Cell.Clone();
+            tombstones.KeepMarkers();
+            return From(tombstones);
+        }
+    }
+
+    /// <summary>The record as a lattice element of its own; the payload is copied.</summary>
+    public readonly Cell ToCell()
+    {
+        if (Cell is not null)
+        {
+            return Cell.Clone();
+        }
+
+        var cell = new Cell();
+        if (IsCounter)
+        {
+            cell.AddSlot(ToSlot(), Stamp);
+        }
+        else if (Payload is not null)
+        {
+            cell.AddDot(new CellDot(Origin, Stamp, DotState.Live, Visible.ToArray()) { Inserted = Generation });
+        }
+
+        if (!IsEmpty && Deadline != Cell.NoDeadline)
+        {
+            cell.AddDeadline(new CellDeadline(Origin, DeadlineStamp, Deadline));
+        }
+
+        return cell;
+    }
+
+    /// <summary>The same record, saying something else under the dot that is visible. The lattice element, if there is
+    /// one, must be this record's alone.</summary>
+    public readonly RecordState Amended(byte[] payload)
+    {
+        Invariant.That(Payload is not null, "what is amended is visible");
+        RecordState amended = this;
+        amended.Payload = payload;
+        amended.Length = payload.Length;
+
+        // A copy, for a value that is as long may be written into the record's own bytes.
+        Cell?.AmendVisible(payload.ToArray());
+        return amended;
+    }
+
+    /// <summary>The same record, not showing what a deadline ended; or showing all that it holds.</summary>
+    public readonly RecordState Hiding(CellEnding? ending)
+    {
+        if (IsEmpty || (ending is null && !IsHiding))
+        {
+            return this;
+        }
+
+        Cell cell = ToCell();
+        cell.Ending = ending;
+        return From(cell);
+    }
+
+    /// <summary>The deadline of a write over it. One that has only survived a concurrent delete is not kept.</summary>
+    public readonly long DeadlineAfter(in PutOptions options) => !options.KeepDeadline ? options.Deadline : IsVisible ? Deadline : Cell.NoDeadline;
+
+    /// <summary>What a delete leaves of it; see <see cref="Cell.Clear"/>.</summary>
+    public readonly RecordState Cleared(VersionVector clear, bool withCounters = false)
+    {
+        if (IsCoveredBy(clear))
+        {
+            return default;
+        }
+
+        Cell cell = ToCell();
+        cell.Clear(clear, withCounters);
+        return From(cell);
+    }
+
+    /// <summary>Whether it lies in the fields, and a vector covers all of it.</summary>
+    public readonly bool IsCoveredBy(VersionVector vector) => Cell is null && vector.Covers(LastDot);
+
+    /// <summary>The writes of its values and deadlines: what the vector of a delete has to cover.</summary>
+    public readonly IEnumerable<Dot> LiveDots()
+    {
+        if (Cell is not null)
+        {
+            return Cell.Dots.Where(static dot => dot.IsLive).Select(static dot => dot.Dot).Concat(
+                Cell.Deadlines.Where(static entry => entry.IsLive).Select(static entry => new Dot(entry.Stamp, entry.Origin)));
+        }
+
+        IEnumerable<Dot> value = Payload is null ? [] : [Dot];
+        return IsEmpty || Deadline == Cell.NoDeadline ? value : value.Append(new Dot(DeadlineStamp, Origin));
+    }
+
+    /// <summary>A counter in the fields.</summary>
+    public static RecordState Counter(Dot dot, Stamp generation, long total) => new()
+    {
+        Length = CounterLength,
+        Total = total,
+        Stamp = dot.Stamp,
+        Origin = dot.Origin,
+        Generation = generation,
+    };
+
+    /// <summary>A deadline in the fields.</summary>
+    /// <param name="entry">A live one, which is not <see cref="Cell.NoDeadline"/>.</param>
+    public static RecordState Register(in CellDeadline entry) => new()
+    {
+        Length = DeadlineLength,
+        Deadline = entry.Deadline,
+        Origin = entry.Origin,
+        DeadlineStamp = entry.Stamp,
+    };
+
+    /// <summary>The slot of a counter in the fields.</summary>
+    public readonly CounterSlot ToSlot() =>
+        new(Origin, Generation, Stamp, new CounterSum((Int128)Total), Stamp.Zero, default);
+
+    /// <summary>The record for a lattice element; takes the element over.</summary>
+    /// <param name="cell">The element.</param>
+    /// <param name="sharesPayload">Whether nobody else has the array of the visible payload, so that it need not be copied.</param>
+    public static RecordState From(Cell cell, bool sharesPayload = false)
+    {
+        RecordState state = default;
+        if (cell.IsEmpty)
+        {
+            return state;
+        }
+
+        if (!cell.IsHiding)
+        {
+            cell.Ending = null;
+        }
+
+        if (cell.Ending is null && cell.Dots.Count == 0 && cell.Slots.Count == 1 &&
+            cell.Slots[0] is { IsPresent: true } slot && slot.ResetAt == Stamp.Zero && slot.Total.IsInteger &&
+            slot.Total.TryGetInteger(out Int128 total) && total >= long.MinValue && total <= long.MaxValue)
+        {
+            RecordState counter = Counter(new Dot(slot.Updated, slot.Origin), slot.Generation, (long)total);
+            if (cell.Deadlines.Count == 0)
+            {
+                return counter;
+            }
+
+            if (cell.Deadlines is [{ IsLive: true, Deadline: not Cell.NoDeadline } own] && own.Origin == slot.Origin &&
+                cell.Version == slot.Updated)
+            {
+                return counter with { Deadline = own.Deadline, DeadlineStamp = own.Stamp };
+            }
+        }
+
+        if (cell.Dots.Count == 0 && cell.Slots.Count == 0 && cell.Deadlines.Count == 1 &&
+            cell.Deadlines[0] is { IsLive: true, Deadline: not Cell.NoDeadline } entry)
+        {
+            return Register(entry);
+        }
+
+        state.Deadline = cell.EffectiveDeadline;
+        if (cell.TryGetVisible(out CellDot dot))
+        {
+            state.Payload = dot.Paged is not null ? []
+                : dot.Patched?.Bytes.Array ??
+                    (sharesPayload && MemoryMarshal.TryGetArray(dot.Payload, out ArraySegment<byte> own) && own.Offset == 0 ? own.Array : dot.Payload.ToArray());
+            state.Length = dot.Length;
+            (state.Stamp, state.Generation) = (dot.Stamp, dot.Inserted);
+            state.Origin = dot.Origin;
+        }
+
+        bool plain = cell.Ending is null && cell.Dots.Count == 1 && cell.Slots.Count == 0 &&
+            dot is { State: DotState.Live, Patched: null, Paged: null };
+        if (plain && cell.Deadlines.Count == 0)
+        {
+            return state;
+        }
+
+        if (plain && cell.Deadlines.Count == 1 && cell.Deadlines[0].Origin == dot.Origin &&
+            cell.Deadlines[0].IsLive && cell.Deadlines[0].Deadline != Cell.NoDeadline)
+        {
+            state.DeadlineStamp = cell.Deadlines[0].Stamp;
+            return state;
+        }
+
+        state.Cell = cell;
+        return state;
+    }
+
+    /// <summary>Decodes a stored record.</summary>
+    /// <param name="bytes">The record.</param>
+    /// <param name="room">Where the payload of a plain one may lie, for who keeps the state only for a moment.</param>
+    public static RecordState Read(ReadOnlySpan<byte> bytes, byte[]? room = null)
+    {
+        if (!CellCodec.TryReadSimple(bytes, out Dot dot, out long deadline, out ReadOnlySpan<byte> payload, out Stamp inserted))
+        {
+            return From(CellCodec.Read(bytes));
+        }
+
+        return new RecordState
+        {
+            Payload = room is not null && payload.TryCopyTo(room) ? room : payload.ToArray(),
+            Length = payload.Length,
+            Origin = dot.Origin,
+            Stamp = dot.Stamp,
+            Generation = inserted,
+            Deadline = deadline,
+            DeadlineStamp = deadline == Cell.NoDeadline ? Stamp.Zero : dot.Stamp,
+        };
+    }
+
+    /// <summary>Encodes the record.</summary>
+    public readonly void Write(RecordWriter writer)
+    {
+        if (Cell is not null)
+        {
+            Cell.Write(writer);
+        }
+        else if (IsCounter && Deadline == Cell.NoDeadline)
+        {
+            CellCodec.WriteIncrement(writer, ToSlot());
+        }
+        else if (IsDeadline)
+        {
+            CellCodec.WriteExpire(writer, new CellDeadline(Origin, DeadlineStamp, Deadline));
+        }
+        else if (!IsCounter && (Deadline == Cell.NoDeadline || DeadlineStamp == Stamp))
+        {
+            CellCodec.WriteSimple(writer, Dot, Deadline, Visible, Generation);
+        }
+        else
+        {
+            ToCell().Write(writer);
+        }
+    }
+
+    /// <summary>Writes what the digest covers.</summary>
+    public readonly void WriteDigestInput(RecordWriter writer)
+    {
+        if (Cell is not null)
+        {
+            Cell.WriteDigestInput(writer);
+            return;
+        }
+
+        if (Payload is not null)
+        {
+            CellDigest.WriteDotDigest(writer, Dot);
+        }
+
+        if (Deadline != Cell.NoDeadline)
+        {
+            CellDigest.WriteDeadlineDigest(writer, new CellDeadline(Origin, DeadlineStamp, Deadline));
+        }
+
+        if (IsCounter)
+        {
+            CellDigest.WriteSlotDigest(writer, ToSlot());
+        }
+    }
+
+    /// <summary>What a reader is shown.</summary>
+    public readonly ElementValue ToValue()
+    {
+        bool counts = HasCounter;
+        return new ElementValue(Visible, counts, counts ? CounterWorth : default, Deadline, IsCounter ? default : Dot);
+    }
+
+    /// <summary>The cell usually has its own copy of the visible payload.</summary>
+    private readonly long CellPayloadBytes(bool withVisible)
+    {
+        long sum = 0;
+        for (int i = 0; i < Cell?.Dots.Count; i++)
+        {
+            CellDot dot = Cell.Dots[i];
+            sum += dot.Paged is null && (dot.Dot != Dot || (withVisible && !dot.Payload.Span.Overlaps(Payload))) ? dot.Length : 0;
+        }
+
+        return sum;
+    }
+
+    private readonly long SumOverPaged(Func<PagedValue, long> measure)
+    {
+        long sum = 0;
+        for (int i = 0; i < Cell?.Dots.Count; i++)
+        {
+            sum += Cell.Dots[i].Paged is { } value ? measure(value) : 0;
+        }
+
+        return sum;
+    }
+}

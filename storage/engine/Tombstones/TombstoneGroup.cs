@@ -1,0 +1,30 @@
+using Marekvs.Abstractions.Crdt;
+
+namespace Marekvs.Storage.Engine;
+
+/// <summary>What memory keeps of the <see cref="StoredTombstones"/> with one <see cref="TombstoneKey.Origin"/> in one
+/// partition: a Bloom filter of their keys, and the oldest timestamp. It changes under the shard's lock.</summary>
+internal sealed class TombstoneGroup(ushort partition, Origin origin)
+{
+    private const int Words = 16;
+
+    private readonly ulong[] _filter = new ulong[Words];
+
+    public ushort Partition => partition;
+
+    public Origin Origin => origin;
+
+    public Stamp Oldest { get; private set; } = Stamp.Latest;
+
+    /// <summary>Replaces this group after the running sweep. It has the rows kept or added meanwhile.</summary>
+    public TombstoneGroup? Successor { get; set; }
+
+    public bool MayHave(ulong hash) => (_filter[hash / 64 % Words] & (1UL << (int)(hash % 64))) != 0;
+
+    public void Add(ulong hash, Stamp stamp)
+    {
+        _filter[hash / 64 % Words] |= 1UL << (int)(hash % 64);
+        Oldest = Stamp.Min(Oldest, stamp);
+        Successor?.Add(hash, stamp);
+    }
+}

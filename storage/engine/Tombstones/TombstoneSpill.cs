@@ -1,0 +1,104 @@
+using Marekvs.Abstractions.Crdt;
+
+namespace Marekvs.Storage.Engine;
+
+/// <summary>Keeps the <see cref="TombstoneTable"/> within its limit, by turning counter resets, final removals and
+/// doubts into <see cref="StoredTombstones"/>. The shards of their keys are locked.</summary>
+internal sealed class TombstoneSpill(KeyspaceData data, CausalContext context)
+{
+    /// <summary>Stores the excess of the records that a committed change has marked, and unmarks them.</summary>
+    public void StoreExcess(List<(KeyEntry Entry, byte[] Suffix)> marked)
+    {
+        int kept = 0;
+        for (int i = 0; i < marked.Count; i++)
+        {
+            if (!TryStoreExcess(new Tombstone(marked[i].Entry, marked[i].Suffix), added: marked.Count))
+            {
+                marked[kept++] = marked[i];
+            }
+        }
+
+        marked.RemoveRange(kept, marked.Count - kept);
+    }
+
+    /// <summary>Stores the doubt of a key if the table needs the room.</summary>
+    public bool TryStoreDoubt(KeyEntry entry) => MayStore(entry) && data.Doubts.TryStore(entry);
+
+    /// <summary>Moves the resets out of a record. That changes no digest and nothing visible, but the key must be
+    /// settled afterwards.</summary>
+    /// <returns>What is left; null if the record is not eligible.</returns>
+    public RecordState? StoreResets(Tombstone record)
+    {
+        (KeyEntry entry, byte[] suffix) = record;
+        bool isValue = suffix[0] == data.Types.Single?.Kind.Tag;
+        if (!MayStore(entry) || data.Types.KindOf(suffix[0]) is null ||
+            !(isValue || entry.Elements?.Knows(suffix) == true))
+        {
+            return null;
+        }
+
+        RecordState state = isValue ? entry.Value : entry.Elements!.Get(suffix);
+        if (state.Cell is not { } cell || cell.Slots.All(static slot => slot.IsPresent) || HasFinal(cell))
+        {
+            return state;
+        }
+
+        foreach (CounterSlot slot in cell.Slots.Where(static slot => !slot.IsPresent))
+        {
+            data.StoredTombstones.Add(TombstoneRow.Of(record.Key, slot, cell.Version), cell.Version);
+        }
+
+        cell = cell.Clone();
+        cell.Prune(static _ => false, Stamp.Latest);
+        state = RecordState.From(cell);
+        if (isValue)
+        {
+            entry.Value = state;
+        }
+        else
+        {
+            entry.Elements!.Set(suffix, state);
+        }
+
+        return state;
+    }
+
+    private static bool HasFinal(Cell cell) => cell.Dots.Any(static dot => dot.State == DotState.Final);
+
+    /// <summary>A cached key's tombstones go with that key, and a standalone node's wait for nobody.</summary>
+    private bool MayStore(KeyEntry entry) =>
+        !entry.IsDropped && context.HasPeers && context.Presence.IsHeldOrMoving(entry.Partition);
+
+    /// <returns>Whether the record no longer belongs in the table.</returns>
+    private bool TryStoreExcess(Tombstone record, int added)
+    {
+        if (Tombstones.IsLate(record.Suffix))
+        {
+            return TryStoreDoubt(record.Entry);
+        }
+
+        (long weight, long weightMax) = (data.Tombstones.Weight + added, data.Tombstones.WeightMax);
+        if (weight > weightMax / 2 && TryStoreFinal(record))
+        {
+            return true;
+        }
+
+        // Each listed tombstone pins its key. A delete puts back only as many as a small collection has elements.
+        bool isExcess = weight > weightMax || record.Entry.Pins + added > data.ResidentElementsMax / 2 ||
+            record.Suffix.Length > Tombstone.Bytes;
+        return isExcess && record.Entry.IsTouched && StoreResets(record) is { IsTombstone: false };
+    }
+
+    /// <summary>Stores a final removal, if its key exists.</summary>
+    private bool TryStoreFinal(Tombstone record)
+    {
+        if (record.Entry.Elements is not { HasContent: true } elements || !MayStore(record.Entry) ||
+            elements.Get(record.Suffix).Cell is not { Slots: [] } cell || !HasFinal(cell))
+        {
+            return false;
+        }
+
+        data.StoredTombstones.Add(record, cell.Dots.Max(static dot => dot.Stamp));
+        return true;
+    }
+}
