@@ -97,7 +97,8 @@ internal static class ArrayRings
             return cursor;
         }
 
-        List<byte[]> newestFirst = ReadUpToGap(keyspace, array, Before(cursor % length, length, Math.Min(size, length)));
+        SlotRange[] ranges = Before(cursor % length, length, Math.Min(size, length));
+        List<byte[]> newestFirst = ReadUpToGap(keyspace, array, ranges);
         ulong kept = 0;
         for (int i = newestFirst.Count - 1; i >= 0; i--)
         {

@@ -115,7 +115,8 @@ internal static class JsonUpdates
         });
 
     /// <summary>Updates all matches of a type. A JSONPath gets a reply for each match, and a legacy path that of the last update.</summary>
-    private static Reply ForEach(in CommandCall call, JsonPath path, JsonType type, string eventName, Update update, bool removes = false)
+    private static Reply ForEach(
+        in CommandCall call, JsonPath path, JsonType type, string eventName, Update update, bool removes = false)
     {
         JsonNode root = JsonKey.Open(call, 1, out Key key) ?? throw NoKey();
         var matches = WriteTargets.Distinct(key, path, root);

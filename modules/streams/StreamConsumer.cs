@@ -139,7 +139,8 @@ internal sealed class StreamConsumer
     internal long Delete(Key key)
     {
         List<(StreamId Id, uint Origin)> pending = [];
-        for (ElementCursor walk = ScanPending(key, StreamId.Zero); TryNextPending(key, walk, StreamId.Max, out var next);)
+        ElementCursor walk = ScanPending(key, StreamId.Zero);
+        while (TryNextPending(key, walk, StreamId.Max, out var next))
         {
             pending.Add(next);
             key.Call.ExpectWrites(pending.Count, bytes: 0);

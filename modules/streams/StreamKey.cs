@@ -152,7 +152,9 @@ internal readonly ref struct StreamKey
 
         StreamHead head = Head;
         StreamId last = LastIdOf(head);
-        long removed = !trim.ConcernsGroups && OldestEntries.TryRemove(Key, count) ? count : new EntryTrim(Key, trim).Remove(count);
+        long removed = !trim.ConcernsGroups && OldestEntries.TryRemove(Key, count)
+            ? count
+            : new EntryTrim(Key, trim).Remove(count);
         if (removed > 0)
         {
             SetHead(head with { LastId = last, Removed = head.Removed + removed });

@@ -22,7 +22,8 @@ internal sealed class JsonEditor
     public void SetRoot(Key key, ReadOnlyMemory<byte> value)
     {
         // A delete is one record, however many it removes.
-        bool isDeleted = key.CountOf(JsonRecords.Part) > RemovedPartsMax && key.Deadline == Cell.NoDeadline && key.Delete();
+        bool isDeleted =
+            key.CountOf(JsonRecords.Part) > RemovedPartsMax && key.Deadline == Cell.NoDeadline && key.Delete();
         Set(key, name: [], slot: [], place: [], NewDot(key), value, isEmpty: isDeleted);
     }
 
@@ -166,7 +167,8 @@ internal sealed class JsonEditor
         bool isEmpty = false)
     {
         byte[] generation = Position.Encode(dot);
-        Put(key, slot is [] ? JsonRecords.Root : JsonRecords.Part, name, Payload(generation, place, OwnPart(value.Span)));
+        RecordKind kind = slot is [] ? JsonRecords.Root : JsonRecords.Part;
+        Put(key, kind, name, Payload(generation, place, OwnPart(value.Span)));
         if (!isEmpty)
         {
             RemoveBelow(key, slot, slot);
