@@ -46,8 +46,10 @@ internal sealed class KeyCopy(BuildServices services, HiddenResult result, Build
     /// <returns>The source's expiry time.</returns>
     public long Complete(EngineCall call, Key to)
     {
+        // Reading the digest also waits until a peer's trim is swept.
         Key from = OpenUnchanged(call);
-        if (deletesSource && _valueDigest is { } digest && call.DigestOf(from) != digest)
+        ulong current = call.DigestOf(from);
+        if (deletesSource && _valueDigest is { } digest && current != digest)
         {
             // A peer has patched a part that may have been copied already.
             throw new KeyChangedException();

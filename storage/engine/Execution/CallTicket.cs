@@ -184,9 +184,6 @@ public sealed class CallTicket : IValueTaskSource, IKeyWaiter
     /// <summary>What the store was asked for so far.</summary>
     internal CallSupplies Supplies { get; private set; } = new();
 
-    /// <summary>The call's place in the <see cref="LargeLoadQueue"/>, if it has one.</summary>
-    internal LargeLoadQueue.Place? LargeLoad { get; set; }
-
     /// <summary>Scratch: which arguments of the running command are keys.</summary>
     internal List<int> KeyIndexes { get; } = [];
 
@@ -482,8 +479,6 @@ public sealed class CallTicket : IValueTaskSource, IKeyWaiter
     internal void ReleaseResources()
     {
         ReleaseSupplies();
-        LargeLoad?.Leave();
-        LargeLoad = null;
         if (Peers is { } peers)
         {
             Peers = null;

@@ -47,8 +47,7 @@ internal sealed class ChangeCommit(KeyspaceData data, CausalContext context, Not
             ElementNotices.Note(subscriptions, effects, causes);
         }
 
-        int tombstones = effects.Tombstones.Count;
-        if (tombstones > 0 && cause != ChangeCause.Upkeep)
+        if (effects.Tombstones.Count > 0 && cause != ChangeCause.Upkeep)
         {
             _spill.StoreExcess(effects.Tombstones);
         }
@@ -109,7 +108,6 @@ internal sealed class ChangeCommit(KeyspaceData data, CausalContext context, Not
         }
 
         effects.Reset();
-        data.Promotion.Note(tombstones);
         if (cause is ChangeCause.Peer or ChangeCause.Departure && effects.Changed.Count > 0)
         {
             Tell(effects.Changed, cause, writer);
