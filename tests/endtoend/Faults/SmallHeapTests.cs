@@ -84,11 +84,11 @@ public sealed class SmallHeapTests
         client.Call("SET", "union", "old");
 
         const string Script = "redis.call('INCR', 'before') redis.pcall('SUNIONSTORE', 'union', 'set') redis.call('INCR', 'after')";
-        Assert.Contains("memory.writeLimit", client.Call("EVAL", Script, "0").Text!);
+        Assert.AreEqual(OutOfMemory, client.Call("EVAL", Script, "0").Text);
         client.Call("MULTI");
         client.Call("INCR", "before");
         client.Call("SUNIONSTORE", "union", "set");
-        Assert.Contains("memory.writeLimit", client.Call("EXEC").Text!);
+        Assert.AreEqual(OutOfMemory, client.Call("EXEC").Text);
 
         Assert.AreEqual("old", client.Call("GET", "union").Text);
         Assert.AreEqual(0, client.Call("EXISTS", "before", "after").Integer);

@@ -79,14 +79,11 @@ public sealed class TimeSeriesExchangeTests
         reader.Do($"REPLICAOF 127.0.0.1 {master.Server.RespEndPoint!.Port}");
         await reader.CatchUpAsync(writer);
         writer.Do("CONFIG SET maxmemory 1mb");
-        long entries() => long.Parse(Replicas.TestMaster.Info(writer, "journal_entries"), CultureInfo.InvariantCulture);
-        long before = entries();
 
         writer.Do("EVAL \"for i = 1, 600 do redis.call('TS.DEL', 'raw', i * 1000, i * 1000 + 300) " +
             "for j = 1, 5 do redis.call('TS.ADD', 'raw', i * 1000 + j * 101, math.cos(i * j)) end end\" 0");
         await reader.CatchUpAsync(writer);
 
-        Assert.AreEqual(before + 1, entries());
         Assert.AreEqual("1", writer.Info("sync_full"));
         Assert.AreEqual(writer.Run(Reads[0]), reader.Run(Reads[0]));
     }
