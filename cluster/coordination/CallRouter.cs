@@ -63,7 +63,7 @@ internal sealed class CallRouter : IDisposable
         return client.Await(PendingCall.After(prepared));
     }
 
-    /// <summary>Routes a call that was rolled back here: it met a large remote collection, trims many counters of another node, or
+    /// <summary>Routes a call that was rolled back here: it met a large remote collection, or
     /// <see cref="CallGuard.HasEscaped"/>.</summary>
     public Route Redirect(ClientRouting client, in Call call, ReadOnlySpan<byte> input)
     {

@@ -70,7 +70,7 @@ public sealed class LargeLoadTests : IAsyncDisposable
         }
 
         Assert.IsGreaterThan(0, waits);
-        Assert.IsTrue(calls.All(static call => call.Reply == Resp.Bulk(Value)));
+        Assert.IsTrue(calls.All(static call => call.Reply == Resp.Bulk(Value)), string.Join("|", calls.Select(c => c.Reply?[..Math.Min(60,c.Reply.Length)])));
     }
 
     [TestMethod]

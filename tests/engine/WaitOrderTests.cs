@@ -129,7 +129,7 @@ public sealed class WaitOrderTests
         await using KeyspaceRunner runner = Open();
         var time = new LateTimers();
         var ticket = new CallTicket();
-        new Execution.WaitClock(ticket, time, milliseconds: 0).Dispose();
+        new WaitClock(ticket, time, milliseconds: 0).Dispose();
         Execute(runner, "BAG.TAKE k 0", ticket);
         Task ready = ticket.WhenReady().AsTask();
         time.Ring();

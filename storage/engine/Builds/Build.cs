@@ -25,6 +25,7 @@ internal sealed class Build : IRunningBuild
     private ExceptionDispatchInfo? _failure;
     private bool _isCommitted;
     private bool _isAwaited;
+    private bool _isWoken;
     private bool _hasEnded;
 
     public Build(BuildServices services, Reservation reservation, BuildRequest request, CallTicket client)
@@ -36,6 +37,7 @@ internal sealed class Build : IRunningBuild
         {
             Reservation = reservation,
             IsOfMaster = client.IsOfMaster,
+            Resumed = services.Data.Jobs.IsInline ? WakeClient : null,
             Token = (client.Peers?.Token ?? client.Token)?.Clone(),
         };
     }
@@ -70,6 +72,11 @@ internal sealed class Build : IRunningBuild
             {
                 _isAwaited = true;
                 _client.Park();
+                if (_isWoken)
+                {
+                    WakeClient();
+                }
+
                 return ExecuteOutcome.Parked;
             }
         }
@@ -88,6 +95,20 @@ internal sealed class Build : IRunningBuild
 
         writer.Raw(_reply.Written);
         return ExecuteOutcome.Done;
+    }
+
+    /// <summary>Lets the client run again, now or once it has parked. In a simulation that advances the build.</summary>
+    public void WakeClient()
+    {
+        lock (_lock)
+        {
+            _isWoken = !_isAwaited;
+            if (_isAwaited)
+            {
+                _isAwaited = false;
+                _client.Resume();
+            }
+        }
     }
 
     /// <summary>Runs the handler and publishes its result.</summary>
@@ -193,10 +214,7 @@ internal sealed class Build : IRunningBuild
         lock (_lock)
         {
             _hasEnded = true;
-            if (_isAwaited)
-            {
-                _client.Resume();
-            }
+            WakeClient();
         }
     }
 }

@@ -1,5 +1,6 @@
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Commands;
+using Marekvs.Abstractions.Records;
 using Marekvs.Abstractions.Resp;
 using Microsoft.Extensions.Logging;
 
@@ -31,19 +32,21 @@ internal sealed class LargeKeyWork(BuildServices services, TimeProvider time, bo
                 return ticket.WaitFor(conflict, writer);
             }
 
-            ticket.Build = build = new Build(services, reservation, new BuildRequest(command, new KeptArguments(args), session, writer.ProtocolVersion), ticket);
+            CommandSpec built = ticket.KeyToRewrite is { } key ? RewriteOf(key) : command;
+            var request = new BuildRequest(built, new KeptArguments(args), session, writer.ProtocolVersion);
+            ticket.Build = build = new Build(services, reservation, request, ticket);
             ticket.ReleaseResources();
             build.Worker = Start(worker => build.Run(worker, runsInline ? null : _builds));
         }
 
-        bool hasAdvanced = build.Worker!.TryAdvance();
-        ExecuteOutcome outcome = build.Reply(writer);
-        if (hasAdvanced && outcome == ExecuteOutcome.Parked)
+        if (build.Worker!.TryAdvance())
         {
-            ticket.Resume();
+            build.WakeClient();
         }
 
-        return outcome;
+        ExecuteOutcome outcome = build.Reply(writer);
+        ticket.HasRewritten = outcome == ExecuteOutcome.Done && ticket.KeyToRewrite is not null && build.IsCommitted;
+        return ticket.HasRewritten ? services.Runner.Execute(command, args, session, writer, ticket) : outcome;
     }
 
     public Worker Start(Action<Worker> work)
@@ -99,6 +102,20 @@ internal sealed class LargeKeyWork(BuildServices services, TimeProvider time, bo
 
         _builds.Dispose();
     }
+
+    /// <summary>A command without a reply that copies a key onto itself.</summary>
+    private static CommandSpec RewriteOf(byte[] stored) => new("REWRITE", -1, CommandFlags.Write, KeySpec.None, (in CommandCall call) =>
+    {
+        Key key = ((BuildCall)call.Keyspace).OpenStored(stored);
+        ResultBuilder result = key.Replace();
+        if (key.Exists)
+        {
+            result.CopyFrom(key);
+        }
+
+        result.Publish();
+        return Reply.None;
+    });
 
     private static List<byte[]> KeysOf(CommandSpec command, CommandArgs args)
     {

@@ -316,6 +316,7 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
         if (state.Cell is { HasMarkers: true })
         {
             Tombstones.Add((entry, suffix.ToArray()));
+            Limit.RowBytes += LargeKeyLimits.ResetNameCost(entry.Name);
         }
     }
 

@@ -121,8 +121,17 @@ public sealed class CallTicket : IValueTaskSource, IKeyWaiter
     /// <summary>The last one that the call has waited for, if any.</summary>
     internal RunDivision? Division { get; set; }
 
+    /// <summary>Called after a wait has ended, for a caller that polls with <see cref="TryEndWait"/>.</summary>
+    internal Action? Resumed { get; init; }
+
     /// <summary>Whether the command's result is large, so that it runs in the background.</summary>
     internal bool WantsBuild { get; set; }
+
+    /// <summary>The stored name of a key that the build copies onto itself, before the command runs again.</summary>
+    internal byte[]? KeyToRewrite { get; set; }
+
+    /// <summary>Whether that has been done for the command.</summary>
+    internal bool HasRewritten { get; set; }
 
     internal IRunningBuild? Build { get; set; }
 
@@ -519,6 +528,7 @@ public sealed class CallTicket : IValueTaskSource, IKeyWaiter
         }
 
         Retry = CallRetry.None;
+        HasRewritten = false;
         WaitState = null;
         WaitedMilliseconds = 0;
         HasWaitedForMemory = AwaitsCheckpoint = HasRunOutOfMemory = false;
@@ -569,6 +579,7 @@ public sealed class CallTicket : IValueTaskSource, IKeyWaiter
 
         Retry = retry;
         _source.SetResult(true);
+        Resumed?.Invoke();
         return true;
     }
 }

@@ -79,7 +79,7 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
         _values = new ValueVerbs(_deltas, _effects);
         _paged = new PagedValueReads(data, Needs, () => Session is null || Direct!.IsActive);
         _elements = new ElementVerbs(this, _deltas, _effects, _types, new CollectionDeletes(this, data, context, _deltas));
-        _patches = new ValuePatches(context, _deltas, _effects, _paged, entry => _elements.Clear(entry));
+        _patches = new ValuePatches(context, _deltas, _effects, _paged, entry => _elements.Clear(entry), RewriteIfLarge);
         Ranges = new CallRanges(this, data, context, _deltas, _elements);
         _effects.AwaitSweep = Ranges.AwaitSweep;
         Notices = new CallNotices(notifications);
@@ -736,6 +736,17 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
     {
         Invariant.That(offset >= 0 && offset <= Limits.ValueBytesMax - bytes.Length, "a patch lies within the longest value");
         return IsSingle(kind) && Seen(key) is { } entry && _patches.TryPatch(entry, kind, offset, bytes, meaning);
+    }
+
+    /// <summary>A long value that cannot be patched is first copied onto itself in the background, which makes it this
+    /// node's only value. Then the command runs again.</summary>
+    private void RewriteIfLarge(KeyEntry entry)
+    {
+        if (!_runsCommands && _ticket is { Reservation: null, HasRewritten: false } && _presence.IsHere(entry.Partition) &&
+            _data.LargeKeys.IsLarge(count: 0, LargeKeyLimits.SizeOf(_data, entry).Bytes, _data.Memory.BytesMax))
+        {
+            throw new LargeResultException { KeyToRewrite = entry.Name };
+        }
     }
 
     /// <summary>Patches the value that a write has put, unless that has been replaced or removed since.</summary>

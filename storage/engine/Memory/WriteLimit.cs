@@ -7,7 +7,11 @@ namespace Marekvs.Storage.Engine;
 internal sealed class WriteLimitException : Exception;
 
 /// <summary>The result of the running command is large. It is rolled back, and runs again in the background.</summary>
-internal sealed class LargeResultException : Exception;
+internal sealed class LargeResultException : Exception
+{
+    /// <inheritdoc cref="CallTicket.KeyToRewrite"/>
+    public byte[]? KeyToRewrite { get; init; }
+}
 
 /// <summary>Bounds the memory that the writes of a call take until they are committed.</summary>
 internal sealed class WriteLimit(KeyspaceData data)
@@ -24,6 +28,9 @@ internal sealed class WriteLimit(KeyspaceData data)
     /// <summary>Whether the running command is writing a result that it can also build in the background.</summary>
     public bool MayBuild { get; set; }
 
+    /// <summary>What the tombstones of the running call take besides, because the row of each has the key's name.</summary>
+    public long RowBytes { get; set; }
+
     /// <summary>A number of records that certainly exceeds the limit.</summary>
     public long RecordsMax => Max == long.MaxValue ? Max : ExemptRecords + 1 + (Max / RecordBytes);
 
@@ -31,7 +38,7 @@ internal sealed class WriteLimit(KeyspaceData data)
         CultureInfo.InvariantCulture,
         $"ERR the command would write more than {limit} bytes, the limit set by memory.writeLimit; nothing was changed"));
 
-    public void End() => (Max, MayBuild) = (long.MaxValue, false);
+    public void End() => (Max, MayBuild, RowBytes) = (long.MaxValue, false, 0);
 
     /// <summary>Checks what the call has written so far.</summary>
     /// <exception cref="LargeResultException">See <see cref="CheckResult"/>.</exception>
@@ -57,5 +64,5 @@ internal sealed class WriteLimit(KeyspaceData data)
         }
     }
 
-    public bool Exceeds(long records, long bytes) => ((double)records * RecordBytes) + (2.0 * bytes) > Max;
+    public bool Exceeds(long records, long bytes) => ((double)records * RecordBytes) + (2.0 * bytes) + RowBytes > Max;
 }

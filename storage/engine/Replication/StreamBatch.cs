@@ -173,7 +173,7 @@ internal sealed record BatchServices(
     int EntriesPerStep)
 {
     /// <summary>Null where no checkpoint can run while a batch waits.</summary>
-    public Execution.MemoryWaits? Memory { get; init; }
+    public MemoryWaits? Memory { get; init; }
 }
 
 /// <summary>A peer's stream, from one start to the next.</summary>

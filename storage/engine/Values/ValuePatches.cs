@@ -6,7 +6,8 @@ namespace Marekvs.Storage.Engine;
 
 /// <summary>Changes a part of a key's single record at the cost of that part, where that can be done.</summary>
 internal sealed class ValuePatches(
-    CausalContext context, CallDeltas deltas, CallEffects effects, PagedValueReads reads, Action<KeyEntry> clearElements)
+    CausalContext context, CallDeltas deltas, CallEffects effects, PagedValueReads reads, Action<KeyEntry> clearElements,
+    Action<KeyEntry> beforeRewrite)
 {
     /// <summary>Up to here it is as cheap to write the whole, and the record stays a plain one.</summary>
     public const int WholeBytesMax = 1024;
@@ -30,6 +31,7 @@ internal sealed class ValuePatches(
 
         if (NeedsRewrite(entry, meaning))
         {
+            beforeRewrite(entry);
             return false;
         }
 

@@ -151,7 +151,7 @@ public sealed class ConcurrentDeleteTests : IAsyncDisposable
         Sites.Pull(B, A);
         Add(B, "new", Added);
         A.Run("DEL z");
-        Resident.KeyEntry key = B.Keyspace.Data.Shards[0].Find(B.Keyspace.Data.HashOf("z"u8), "z"u8)!;
+        KeyEntry key = B.Keyspace.Data.Shards[0].Find(B.Keyspace.Data.HashOf("z"u8), "z"u8)!;
         Assert.IsFalse(key.Elements!.IsPaged);
         long version = key.Version;
 

@@ -13,7 +13,7 @@ public sealed class LargePartitionTests
     private const int Budget = 1024 * 1024;
     private const int Keys = 4000;
 
-    private static readonly ushort Partition = Resident.KeyspaceData.PartitionOf("{t}"u8);
+    private static readonly ushort Partition = KeyspaceData.PartitionOf("{t}"u8);
     private static readonly byte[] AllBuckets = [.. Enumerable.Repeat(byte.MaxValue, Limits.DigestBuckets / 8)];
 
     [TestMethod]

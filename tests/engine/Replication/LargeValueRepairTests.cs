@@ -92,8 +92,8 @@ public sealed class LargeValueRepairTests : IAsyncDisposable
         Array.ForEach([B, _sites.C], site => Follow(site, A));
 
         AssertSmall(() => A.Run("SETBIT k 0 1"));
-        Assert.AreEqual(ApplyOutcome.Applied, AssertSmall(() => Sites.Pull(B, A)));
-        Assert.AreEqual(ApplyOutcome.Applied, AssertSmall(() => Sites.Pull(_sites.C, A)));
+        await FollowAsync(B, A);
+        await FollowAsync(_sites.C, A);
 
         await UnloadAsync();
         _sites.AssertSame();
@@ -105,14 +105,14 @@ public sealed class LargeValueRepairTests : IAsyncDisposable
     [TestMethod]
     [DataRow("APPEND k tail")]
     [DataRow("SETRANGE k 3000000 patch")]
-    public async Task TextOfAnotherNode_IsChangedInPlace(string change)
+    public async Task TextOfAnotherNode_IsRewrittenInParts(string change)
     {
         await WriteAsync(A, Large, "EXPIRE k 1000", follower: B);
         _sites.PullAll();
         await UnloadAsync();
 
         AssertSmall(() => B.Run(change));
-        Assert.AreEqual(ApplyOutcome.Applied, AssertSmall(() => Sites.Pull(A, B)));
+        await FollowAsync(A, B);
 
         await Task.WhenAll(A.CrashAsync(), B.CrashAsync());
         AssertEqual(A, B);
@@ -122,16 +122,13 @@ public sealed class LargeValueRepairTests : IAsyncDisposable
     }
 
     [TestMethod]
-    public async Task TextThatCameEarly_IsNotLoaded_AndCanBeChangedAfterTheRepair()
+    public async Task TextThatCameEarly_IsChangedWithoutLoadingIt()
     {
         await WriteAsync(A, Large);
         VersionVector theirs = Sites.Of(A).Partitions.AppliedIn(Partition);
         Array.ForEach([.. Read(B, A)], chunk => Sites.Of(B).Partitions.Join(Partition, chunk, theirs));
         await UnloadAsync();
 
-        Assert.StartsWith("-TRYAGAIN", AssertSmall(() => B.Run("APPEND k tail")));
-
-        Assert.IsTrue(Sites.Of(B).Partitions.Adopt([Partition], theirs));
         Assert.AreEqual(Resp.Integer(Length + 4), AssertSmall(() => B.Run("APPEND k tail")));
     }
 
@@ -341,6 +338,15 @@ public sealed class LargeValueRepairTests : IAsyncDisposable
     }
 
     /// <summary>Nothing runs on other threads, so this sees a value that is loaded only for a moment.</summary>
+    private static async Task FollowAsync(KeyspaceRunner to, KeyspaceRunner from)
+    {
+        for (int round = 0; Sites.Pull(to, from) != ApplyOutcome.Applied; round++)
+        {
+            Assert.IsLessThan(1000, round);
+            await to.Keyspace.CheckpointAsync();
+        }
+    }
+
     private static T AssertSmall<T>(Func<T> step)
     {
         long before = GC.GetAllocatedBytesForCurrentThread();

@@ -46,7 +46,7 @@ public sealed class OversizedEntryTests
         await sites.B.CrashAsync();
 
         AssertEach(sites.B, "$3\r\nnew\r\n", "HGET k #");
-        Assert.IsNull(Sites.Of(sites.B).Partitions.ReadChunk(Resident.KeyspaceData.PartitionOf("k"u8), "k"u8, [], Budget, new RecordWriter()));
+        Assert.IsNull(Sites.Of(sites.B).Partitions.ReadChunk(KeyspaceData.PartitionOf("k"u8), "k"u8, [], Budget, new RecordWriter()));
     }
 
     [TestMethod]
@@ -78,26 +78,6 @@ public sealed class OversizedEntryTests
         await ApplyAsync(sites, stops: () => sites.B.Run("EXISTS first") == ":1\r\n", residentMax: 32 * Budget);
 
         Assert.AreEqual(":1\r\n", sites.B.Run("EXISTS last"));
-    }
-
-    [TestMethod]
-    public async Task Transaction_WithAConstantTimeRename_IsLeftToRepair()
-    {
-        await using Sites sites = Open();
-        sites.A.Connection.RunTransaction(ForEach("HSET {r}old # @").Take(20));
-        sites.PullAll();
-        await sites.A.Keyspace.CheckpointAsync();
-        sites.A.Connection.RunTransaction([["RENAME", "{r}old", "{r}new"], .. ForEach("SET k# @")]);
-        sites.A.Run("SET later 1");
-
-        Assert.AreEqual(ApplyOutcome.OutOfPlace, Sites.Pull(sites.B, sites.A));
-        await ApplyAsync(sites);
-
-        sites.AssertAll(":1\r\n", "EXISTS later");
-        sites.B.Keyspace.Data.Room.Capacity = int.MaxValue;
-        sites.ExchangeAll();
-        sites.AssertAll(":20\r\n", "HLEN {r}new");
-        sites.AssertSame();
     }
 
     private static Sites Open(int heapBytes = HeapBytes)

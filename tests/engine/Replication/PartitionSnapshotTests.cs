@@ -94,7 +94,7 @@ public sealed class PartitionSnapshotTests : IAsyncDisposable
         List<string> keys = [];
         for (; !entries.IsEmpty; entries = entries[ReplicatedEntry.Read(entries).Length..])
         {
-            for (Journal.JournalEntry.RecordEnumerator records = ReplicatedEntry.Read(entries).Records; records.MoveNext();)
+            for (JournalEntry.RecordEnumerator records = ReplicatedEntry.Read(entries).Records; records.MoveNext();)
             {
                 keys.Add(Encoding.ASCII.GetString(records.Name));
             }

@@ -426,7 +426,7 @@ public sealed class RangeTombstoneTests
         await using Sites sites = Filled(1, "RPUSH k e#");
         byte[][] bounds = CommandLine.ToBytes([from, to]);
         var range = new RangeTombstone(bounds[0], bounds[1], sites.A.Keyspace.Applied) { Count = count };
-        byte[] chunk = Engine.Replication.RemovalChunks.Write(Causality.PendingClear.OfRange(Key.Partition, Key.Name, range, Stamp.Zero));
+        byte[] chunk = RemovalChunks.Write(PendingClear.OfRange(Key.Partition, Key.Name, range, Stamp.Zero));
 
         Assert.Throws<RecordFormatException>(() => Sites.Of(sites.A).Partitions.Join(Key.Partition, chunk, new VersionVector()));
         sites.AssertAll(Resp.Integer(Elements), "LLEN k");

@@ -108,23 +108,31 @@ public sealed class StoredResetTests : IAsyncDisposable
 
     [TestMethod]
     [TestCategory(Tier.Integration)]
-    [DataRow("DEL", "")]
-    [DataRow("ZREM", "")]
-    [DataRow("ZADD", "1")]
-    public async Task Resets_UnderALongKeyName_StayWithinTheBudget(string command, string score)
+    public async Task Resets_UnderALongKeyName_StayWithinTheBudget()
     {
-        const int Count = 600;
         string key = "{z}" + new string('x', 20_000);
-        await FillAsync(member => $"ZINCRBY {key} 10 {member}", Count);
+        await FillAsync(member => $"ZINCRBY {key} 10 {member}", count: 600);
         Sites.Pull(B, A);
         Sites.Of(A).Journal.Retain(0);
 
-        A.Run($"{command} {key} {string.Join(' ', Enumerable.Range(0, Count).Select(member => $"{score} {member}"))}");
-        await (command == "DEL" ? RepairAsync(B, A, sendsRemovals: false) : PullAsync(B, A));
+        A.Run($"DEL {key}");
+        await RepairAsync(B, A, sendsRemovals: false);
 
         await B.Keyspace.CheckpointAsync();
         Assert.AreEqual(":0\r\n", B.Run($"ZCOUNT {key} 10 10"));
         Assert.IsLessThan(3 * Budget, _peak);
+    }
+
+    [TestMethod]
+    public async Task Resets_CountTheirKeyName_AgainstTheWriteLimit()
+    {
+        await using var sites = new Sites(1, new RunnerSettings { WriteLimit = 1 << 20 });
+        string key = new('x', 20_000);
+        int[] members = [.. Enumerable.Range(0, 100)];
+        Array.ForEach(members, member => sites.A.Run($"ZINCRBY {key} 10 {member}"));
+
+        Assert.Contains("memory.writeLimit", sites.A.Run($"ZREM {key} {string.Join(' ', members)}"));
+        Assert.AreEqual(":1\r\n", sites.A.Run($"DEL {key}"));
     }
 
     /// <summary>A comparison that has to start again sends all resets again.</summary>

@@ -146,7 +146,7 @@ public sealed class StreamTests
     public async Task Apply_ToAWatchedKey_ChangesIt()
     {
         await using var sites = new Sites(2);
-        Resident.Shard shard = sites.B.Keyspace.Data.ShardOf(Abstractions.Records.KeyAddress.PartitionOf("k"u8));
+        Shard shard = sites.B.Keyspace.Data.ShardOf(Abstractions.Records.KeyAddress.PartitionOf("k"u8));
         var watch = new Abstractions.Records.KeyWatch([.. "k"u8], existed: false, Cell.NoDeadline, shard.EndWatch);
         shard.Watches.Add(watch);
         sites.A.Run("SET k 1");

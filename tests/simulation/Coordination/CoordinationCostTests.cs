@@ -35,32 +35,6 @@ public sealed class CoordinationCostTests
     }
 
     [TestMethod]
-    [DataRow(false, DisplayName = "connected")]
-    [DataRow(true, DisplayName = "without the coordinator")]
-    public void LargeTrimOfCounters_GoesToTheirCoordinator_AndASmallOneWaitsForNobody(bool isCoordinatorLost)
-    {
-        using var timed = new TimedCluster(Keeping.All, ("a", 3));
-        var client = new RoutedClient(timed.Cluster.Nodes[0]);
-        string key = timed.Cluster.Keys("k").First(key => timed.CoordinatorOf(key, client.Node) != client.Node);
-        SimulatedNode coordinator = timed.CoordinatorOf(key, client.Node);
-        timed.Time(client, $"ZADD {key} {string.Join(' ', Enumerable.Range(0, 5000).Select(static i => $"{i} m{i}"))}", $"ZINCRBY {key} 1 m50");
-        Assert.AreEqual(0, timed.Time(client, $"ZREMRANGEBYRANK {key} 0 9"));
-        if (isCoordinatorLost)
-        {
-            timed.Cluster.Hang(coordinator);
-        }
-
-        timed.Cluster.Run(3000);
-        long journaled = coordinator.Replica.Journal.End.Position;
-        timed.Time(client, $"ZREMRANGEBYRANK {key} 0 -3");
-        Assert.AreEqual((4988, isCoordinatorLost ? 0 : 1), (client.Replies[^1].Number, timed.Requests));
-
-        timed.Time(client, $"ZCARD {key}");
-        Assert.AreEqual(2, client.Replies[^1].Number);
-        Assert.IsLessThan(1000, coordinator.Replica.Journal.End.Position - journaled);
-    }
-
-    [TestMethod]
     public void PipelineOfIncrements_InANamedRegion_SoonTakesOneLocalRoundTrip()
     {
         using var timed = new TimedCluster(Keeping.All, ("a", 3), ("b", 3));
