@@ -66,11 +66,11 @@ public sealed class LargeLoadTests : IAsyncDisposable
             SteppedCall[] waiting = [.. parked.Where(static call => call.Ticket.AwaitsCheckpoint)];
             Assert.IsLessThan(ValueBytes, waiting.Sum(static call => call.LoadedBytes));
             waits += waiting.Length;
-            await _runner.Keyspace.TickAsync();
+            await _runner.Keyspace.CheckpointAsync();
         }
 
         Assert.IsGreaterThan(0, waits);
-        Assert.IsTrue(calls.All(static call => call.Reply == Resp.Bulk(Value)), string.Join("|", calls.Select(c => c.Reply?[..Math.Min(60,c.Reply.Length)])));
+        Assert.IsTrue(calls.All(static call => call.Reply == Resp.Bulk(Value)));
     }
 
     [TestMethod]

@@ -99,7 +99,7 @@ internal sealed class ChangePump(
                 continue;
             }
 
-            Delivery delivery = slice.BeginDelivery();
+            ChangeDelivery delivery = slice.BeginDelivery();
             bool isDelivered = await TryDeliverAsync(slice, delivery).ConfigureAwait(false);
             bool wasReset = slice.RowsOf(delivery.Generation) is null;
             hasDelivered |= isDelivered || wasReset;
@@ -122,7 +122,7 @@ internal sealed class ChangePump(
         return hasDelivered ? JobStatus.More : JobStatus.Idle;
     }
 
-    private async ValueTask<bool> TryDeliverAsync(SliceFeed slice, Delivery delivery)
+    private async ValueTask<bool> TryDeliverAsync(SliceFeed slice, ChangeDelivery delivery)
     {
         QueryException? failure = null;
         bool isEmpty = false;
@@ -149,7 +149,7 @@ internal sealed class ChangePump(
     private QueryException Failure() => new($"ERR '{subscription.Name}' cannot process changed keys; see the log of the node");
 
     /// <returns>Whether the slice has no keys.</returns>
-    private async ValueTask<bool> DeliverAsync(SliceFeed slice, Delivery delivery)
+    private async ValueTask<bool> DeliverAsync(SliceFeed slice, ChangeDelivery delivery)
     {
         IEnumerable<ChangeNotice> changed = !delivery.IsScan ? delivery.Keys.Select(key => Describe(key.Key, key.Value) with { Elements = delivery.Elements?.GetValueOrDefault(key.Key)?.Names })
             : subscriptions.IsFollowed(slice.Partition) && subscription.Follows(slice.Space)

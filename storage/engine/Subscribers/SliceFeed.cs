@@ -18,7 +18,7 @@ internal sealed class SliceFeed(FeedBacklog backlog, int space, ushort partition
 
     /// <summary>For the pending keys of which only some elements have changed.</summary>
     private Dictionary<byte[], PendingElements>? _elements;
-    private Delivery? _delivery;
+    private ChangeDelivery? _delivery;
     private TaskCompletionSource? _progress;
     private DerivedRows _rows = DerivedRows.None;
     private long _pendingBytes;
@@ -123,11 +123,11 @@ internal sealed class SliceFeed(FeedBacklog backlog, int space, ushort partition
     }
 
     /// <summary>Takes what is pending, after the slice has left the queue.</summary>
-    public Delivery BeginDelivery()
+    public ChangeDelivery BeginDelivery()
     {
         lock (_lock)
         {
-            _delivery = new Delivery(_generation, _noted, _needsScan, _pending ?? [], _elements, _pendingBytes);
+            _delivery = new ChangeDelivery(_generation, _noted, _needsScan, _pending ?? [], _elements, _pendingBytes);
             (_pending, _elements, _pendingBytes, _needsScan, _isQueued) = (null, null, 0, false, false);
             return _delivery;
         }
@@ -166,7 +166,7 @@ internal sealed class SliceFeed(FeedBacklog backlog, int space, ushort partition
         TaskCompletionSource? progress;
         lock (_lock)
         {
-            Delivery ended = _delivery!;
+            ChangeDelivery ended = _delivery!;
             (_delivery, progress, _progress) = (null, _progress, null);
             backlog.CountPending(-ended.Bytes);
             if (ended.Generation != _generation)
@@ -329,7 +329,7 @@ internal sealed class SliceFeed(FeedBacklog backlog, int space, ushort partition
         SetRows(DerivedRows.None with { Stored = _rows.Stored == StoredRows.None ? StoredRows.None : StoredRows.Obsolete });
     }
 
-    private void Repeat(Delivery failed)
+    private void Repeat(ChangeDelivery failed)
     {
         if (failed.IsScan)
         {
@@ -379,7 +379,7 @@ internal sealed class SliceFeed(FeedBacklog backlog, int space, ushort partition
 /// <param name="Keys">Otherwise, the stored names of the changed keys.</param>
 /// <param name="Elements">For those of which only some elements have changed.</param>
 /// <param name="Bytes">Their memory.</param>
-internal sealed record Delivery(
+internal sealed record ChangeDelivery(
     int Generation, long Noted, bool IsScan, Dictionary<byte[], ChangeCauses> Keys, Dictionary<byte[], PendingElements>? Elements, long Bytes);
 
 /// <summary>What the slices of one subscriber share.</summary>

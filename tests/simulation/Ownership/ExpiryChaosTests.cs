@@ -132,7 +132,8 @@ public sealed class ExpiryChaosTests
                     }
                 }
 
-                _cluster.Run(300);
+                // Where every copy is built in batches, the streams have several times as many entries.
+                _cluster.Run(_cluster.Options.LargeKeyRecords is null ? 300 : 1500);
                 Disturb(node, areAllUp: nodes.Count == _cluster.Nodes.Count);
             }
 

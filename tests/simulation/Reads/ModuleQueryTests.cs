@@ -127,7 +127,7 @@ public sealed class ModuleQueryTests : IDisposable, IQueryHandler
 
     private static int CountRows(SimulatedNode node)
     {
-        (byte[] from, byte[] to) = new Storage.Engine.Subscribers.DerivedKeys("tags").AllRows;
+        (byte[] from, byte[] to) = new Storage.Engine.DerivedKeys("tags").AllRows;
         using Abstractions.Storage.IStoreScan rows = node.Store.Scan(from, to);
         int count = 0;
         while (rows.MoveNext())
