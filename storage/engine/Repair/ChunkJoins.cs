@@ -168,7 +168,7 @@ internal sealed class ChunkJoins(
 
         for (_taken = 0; _rest is null && chunks.TryTake(out KeyChunk chunk); _taken++)
         {
-            if (LacksParts(partition, chunk) )
+            if (LacksParts(partition, chunk))
             {
                 return ApplyOutcome.OutOfPlace;
             }
