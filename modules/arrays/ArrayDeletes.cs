@@ -1,5 +1,4 @@
 using Marekvs.Abstractions.Commands;
-using Marekvs.Abstractions.Records;
 
 namespace Marekvs.Modules.Arrays;
 

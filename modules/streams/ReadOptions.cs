@@ -1,5 +1,4 @@
 using System.Text;
-using Marekvs.Abstractions;
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Resp;
 

@@ -3,7 +3,6 @@ using Marekvs.Abstractions;
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Records;
 using Marekvs.Abstractions.Services;
-using Marekvs.Abstractions.Storage;
 using Marekvs.Modules.RedisReplication.RdbReading;
 
 namespace Marekvs.Modules.RedisReplication.Following;

@@ -1,5 +1,4 @@
 using Marekvs.Abstractions;
-using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
 

@@ -1,5 +1,4 @@
 using System.IO.Hashing;
-using Marekvs.Abstractions;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
 
@@ -137,7 +136,7 @@ internal sealed class HiddenResult : ResultBuilder
     }
 
     /// <summary>Releases what the build holds in memory.</summary>
-    public void End() => _copy?.Dispose();
+    public void End() => _copy?.End();
 
     private static ulong HashOf(RecordKind kind, ReadOnlySpan<byte> element) => XxHash3.HashToUInt64(element, kind.Tag);
 

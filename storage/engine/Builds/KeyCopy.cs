@@ -6,7 +6,7 @@ namespace Marekvs.Storage.Engine;
 /// <summary>Copies a key into a <see cref="HiddenResult"/>, a batch per step.</summary>
 /// <remarks>Peers may write the source meanwhile, and a move deletes it as it is at the publication. So the elements that they
 /// write are copied again, the last of them in the step that publishes.</remarks>
-internal sealed class KeyCopy(BuildServices services, HiddenResult result, BuildKey source, bool deletesSource) : IDisposable
+internal sealed class KeyCopy(BuildServices services, HiddenResult result, BuildKey source, bool deletesSource)
 {
     // These are guarded by the lock of the source's shard.
     private readonly HashSet<byte[]> _written = new(BytesComparer.Instance);
@@ -68,7 +68,7 @@ internal sealed class KeyCopy(BuildServices services, HiddenResult result, Build
         return deadline;
     }
 
-    public void Dispose()
+    public void End()
     {
         lock (services.Data.ShardOf(Source).Lock)
         {

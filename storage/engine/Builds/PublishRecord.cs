@@ -1,5 +1,4 @@
 using Marekvs.Abstractions.Crdt;
-using Marekvs.Abstractions.Records;
 
 namespace Marekvs.Storage.Engine;
 

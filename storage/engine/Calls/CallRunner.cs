@@ -322,7 +322,7 @@ internal sealed class CallRunner(
         return Conclude(work, call, first, session, ticket);
     }
 
-    private void Begin<TWork>(in TWork work, EngineCall call, Moment now, Dot dot, ISession session, CallTicket ticket)
+    private static void Begin<TWork>(in TWork work, EngineCall call, Moment now, Dot dot, ISession session, CallTicket ticket)
         where TWork : struct, ICallWork, allows ref struct
     {
         CommandFlags flags = work.Flags;

@@ -1,5 +1,4 @@
 using Marekvs.Abstractions;
-using Marekvs.Abstractions.Commands;
 
 namespace Marekvs.Storage.Engine;
 

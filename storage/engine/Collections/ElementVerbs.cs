@@ -1,6 +1,5 @@
 using System.Runtime.CompilerServices;
 using Marekvs.Abstractions;
-using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
 

@@ -1,5 +1,3 @@
-using Marekvs.Abstractions.Commands;
-
 namespace Marekvs.Storage.Engine;
 
 /// <summary>

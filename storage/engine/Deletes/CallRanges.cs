@@ -1,4 +1,3 @@
-using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Records;
 
 namespace Marekvs.Storage.Engine;

@@ -1,4 +1,3 @@
-using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
 using Marekvs.Abstractions.Storage;
 
