@@ -54,7 +54,8 @@ internal sealed class BatchCursor(Action<StepWork> read, RecordKind kind, Func<K
             }
 
             ElementValue value = walk.Value;
-            _items.Add(new Item(Keep(walk.Element), Keep(value.Payload), value.HasCounter ? value.CounterWorth : null, value.Deadline, value.Dot));
+            CounterSum? counter = value.HasCounter ? value.CounterWorth : null;
+            _items.Add(new Item(Keep(walk.Element), Keep(value.Payload), counter, value.Deadline, value.Dot));
 
             // A walk cannot resume at an empty name, which stands for the beginning.
             if (_bytes.Length + (_items.Count * LargeKeyLimits.RecordCost) >= _batchBytes && !walk.Element.IsEmpty)
@@ -74,6 +75,7 @@ internal sealed class BatchCursor(Action<StepWork> read, RecordKind kind, Func<K
 
     private readonly record struct Item(Range Name, Range Payload, CounterSum? Counter, long Deadline, Dot Dot)
     {
-        public ElementValue ValueIn(ReadOnlySpan<byte> bytes) => new(bytes[Payload], Counter is not null, Counter ?? default, Deadline, Dot);
+        public ElementValue ValueIn(ReadOnlySpan<byte> bytes) =>
+            new(bytes[Payload], Counter is not null, Counter ?? default, Deadline, Dot);
     }
 }

@@ -17,7 +17,13 @@ public sealed class RestoreTests : IDisposable
 
     private string Location => Directory.CreateDirectory(_files.Combine("backups")).FullName;
 
-    private Dictionary<string, string> Archiving => new() { ["MAREKVS_ARCHIVE_TO"] = Location, ["MAREKVS_ARCHIVE_INTERVAL_MS"] = "200" };
+    /// <summary>With so little memory, a cluster builds the renamed keys hidden.</summary>
+    private Dictionary<string, string> Archiving => new()
+    {
+        ["MAREKVS_ARCHIVE_TO"] = Location,
+        ["MAREKVS_ARCHIVE_INTERVAL_MS"] = "200",
+        ["MAREKVS_MEMORY_MAX"] = "16mb",
+    };
 
     public void Dispose() => _files.Dispose();
 
