@@ -922,7 +922,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         _modules.Load(_store);
         _context.Clears.Load(_store);
         _data.LateDeadlines.Load(_store);
-        HiddenKeys.Load(_data, _store, _reader);
+        HiddenKeyCleanup.Load(_data, _store, _reader);
         _sweeper.Resume(_store);
         if (state is null)
         {

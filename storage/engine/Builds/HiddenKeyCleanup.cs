@@ -1,6 +1,7 @@
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
+using Marekvs.Abstractions.Storage;
 
 namespace Marekvs.Storage.Engine;
 
@@ -10,6 +11,28 @@ internal sealed class HiddenKeyCleanup(BuildServices services)
 {
     // The other nodes' results, with their version and since when they have had it.
     private Dictionary<KeyEntry, (long Version, long Since)> _seen = [];
+
+    /// <summary>Loads the hidden keys that the store lists, before the journal is replayed.</summary>
+    /// <exception cref="StorageException">The store failed.</exception>
+    public static void Load(KeyspaceData data, IStore store, ColdReader reader)
+    {
+        foreach ((byte[] row, _) in RowPages.Read(store, [StorageKeys.HiddenKeys], [StorageKeys.HiddenKeys + 1]))
+        {
+            byte[] name = row[1..];
+            var key = new ColdKey(data.HashOf(name), KeyspaceData.PartitionOf(name), name);
+            var pins = new CallSupplies();
+            KeyEntry entry = reader.Load(key.HeadOnly(), pins);
+            Shard shard = data.ShardOf(key.Partition);
+            lock (shard.Lock)
+            {
+                // If a flush has dropped the key, the next checkpoint deletes its row.
+                data.Hidden.Settle(entry);
+                shard.MarkDirty(entry);
+            }
+
+            pins.Release();
+        }
+    }
 
     /// <summary>Finds the keys that are due. One thread calls it at a time.</summary>
     public List<KeyEntry> FindDue()

@@ -6,7 +6,7 @@ namespace Marekvs.Storage.Engine;
 
 /// <summary>Writes a result within its call, as a delete and ordinary writes. It buffers them until the handler needs the key
 /// or publishes, because the key may also be a source.</summary>
-internal sealed class InlineResult(EngineCall call, KeyspaceData data) : ResultBuilder
+internal sealed class InlineResult(KeyspaceCall call, CallEffects effects, KeyspaceData data) : ResultBuilder
 {
     // The value so far, or for each element: tag u8 | length varint, name | length varint, payload.
     private readonly RecordWriter _buffer = new() { Room = data.Room };
@@ -31,13 +31,13 @@ internal sealed class InlineResult(EngineCall call, KeyspaceData data) : ResultB
         }
     }
 
-    private WriteLimit Limit => call.Effects.Limit;
+    private WriteLimit Limit => effects.Limit;
 
-    public InlineResult Begin(Key key)
+    public InlineResult Begin(Key key, bool mayBuild)
     {
         _buffer.Clear();
         (_name, _handle, _valueKind, _elements, _isReplaced) = (key.Name.ToArray(), key.Handle, null, 0, false);
-        Limit.MayBuild = call is { RunsCommands: false, Ticket.Reservation: null };
+        Limit.MayBuild = mayBuild;
         return this;
     }
 
@@ -92,13 +92,13 @@ internal sealed class InlineResult(EngineCall call, KeyspaceData data) : ResultB
     public override void Publish()
     {
         _ = Key;
-        Limit.Check(call.Effects.Records, call.Effects.Body.Length);
+        Limit.Check(effects.Records, effects.Body.Length);
         Limit.MayBuild = false;
     }
 
     private void ExpectCopyOf(Key source)
     {
-        (long records, long bytes) = LargeKeyLimits.SizeOf(data, EngineCall.Find(source)!);
+        (long records, long bytes) = data.SizeOf(AbsentKey.EntryOf(source)!);
         Expect(records, bytes);
     }
 
@@ -113,7 +113,7 @@ internal sealed class InlineResult(EngineCall call, KeyspaceData data) : ResultB
         key.Delete();
         for (var reader = new RecordReader(_buffer.Written); reader.Remaining > 0;)
         {
-            key.Put(call.KindOf(reader.ReadByte())!, reader.ReadBytes(reader.ReadLength()), reader.ReadBytes(reader.ReadLength()));
+            key.Put(data.Types.KindOf(reader.ReadByte())!, reader.ReadBytes(reader.ReadLength()), reader.ReadBytes(reader.ReadLength()));
         }
     }
 }

@@ -16,4 +16,7 @@ internal sealed class AbsentKey : KeyHandle
 
     /// <summary>The writes that an owner has of it, perhaps without their values.</summary>
     public Cell? Replaced;
+
+    /// <summary>The entry of a key that a call has opened, or null while it is absent.</summary>
+    public static KeyEntry? EntryOf(Key key) => key.Handle as KeyEntry ?? ((AbsentKey)key.Handle).Entry;
 }

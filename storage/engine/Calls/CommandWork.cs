@@ -30,7 +30,7 @@ internal readonly ref struct CommandWork(CommandSpec command, CommandArgs args) 
         locks.Of(command, _args, indexes, ref ahead);
 
     public bool HoldBack(ShardLocks locks, ulong mask, EngineCall call, CallTicket ticket) =>
-        locks.HoldBack(mask, command, _args, call, ticket);
+        locks.HoldBack(mask, command, _args, call.Names, call.Space, ticket);
 
     public void RequireLeases(EngineCall call, List<int> indexes)
     {

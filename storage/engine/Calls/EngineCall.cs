@@ -46,7 +46,6 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
     private bool _isFirstStep;
     private int _depth;
     private int _database;
-    private int _space;
     private int[]? _swapped;
 
     /// <summary>Where the command began that runs now, and up to where its error leaves what it has done: what commands
@@ -92,7 +91,7 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
         Needs.BytesMax = Direct.MissedBytesMax;
         Pages = new CallPages(data, reader, Needs, _effects, Direct);
         Flushes = new CallFlushes(this, data, context, _deltas);
-        _result = new InlineResult(this, data);
+        _result = new InlineResult(this, _effects, data);
     }
 
     public override long Now => _now;
@@ -110,6 +109,9 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
     public override Random Random => _runsCommands ? _repeated : _random;
 
     public override IReadOnlyList<KeyType> Types => _types.Types;
+
+    /// <summary>The space of the selected database.</summary>
+    public int Space { get; private set; }
 
     public override Origin Origin => _context.Origin;
 
@@ -145,7 +147,7 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
         set
         {
             _database = value ?? 0;
-            _space = SpaceOf(_database);
+            Space = SpaceOf(_database);
         }
     }
 
@@ -502,7 +504,7 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
     public override void ExpectWrites(long records, long bytes) =>
         _effects.Limit.Check(_effects.Records + records, _effects.Body.Length + bytes);
 
-    public override ResultBuilder Replace(Key key) => _result.Begin(key);
+    public override ResultBuilder Replace(Key key) => _result.Begin(key, mayBuild: !_runsCommands && _ticket is { Reservation: null });
 
     /// <summary>Replaces a key by a hidden one with the commit. The call must not use either of them afterwards.</summary>
     /// <param name="result">The hidden key.</param>
@@ -546,7 +548,7 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
 
     /// <summary>Whether a key is too large to be copied within a call.</summary>
     public bool IsLarge(Key key) => SeenUnswept(key) is { } entry &&
-        LargeKeyLimits.SizeOf(_data, entry) is var (records, bytes) && _data.LargeKeys.IsLarge(records, bytes, _data.Memory.BytesMax);
+        _data.SizeOf(entry) is var (records, bytes) && _data.LargeKeys.IsLarge(records, bytes, _data.Memory.BytesMax);
 
     public override void TakeBackAll()
     {
@@ -587,11 +589,11 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
 
     /// <summary>The name under which a key of the database is stored; good until the next one is asked for.</summary>
     /// <param name="name">What clients call it.</param>
-    public ReadOnlySpan<byte> NameOf(ReadOnlySpan<byte> name) => Names.In(_space, name);
+    public ReadOnlySpan<byte> NameOf(ReadOnlySpan<byte> name) => Names.In(Space, name);
 
     public override Stream CreateScratchFile() => ScratchFiles.Buffer(_data.Scratch!.CreateUnbuffered());
 
-    public override Key OpenToRead(ReadOnlySpan<byte> name) => Open(name, Names.Identify(_space, name), _space, isReadOnly: true);
+    public override Key OpenToRead(ReadOnlySpan<byte> name) => Open(name, Names.Identify(Space, name), Space, isReadOnly: true);
 
     public override bool TryOpenUnnamed(ReadOnlySpan<byte> name, out Key key)
     {
@@ -613,7 +615,7 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
     public override void RenewDot() => _deltas.Renew();
 
     [MethodImpl(MethodImplOptions.NoInlining)]
-    public override Key Open(ReadOnlySpan<byte> name) => Open(name, Names.Identify(_space, name), _space);
+    public override Key Open(ReadOnlySpan<byte> name) => Open(name, Names.Identify(Space, name), Space);
 
     /// <summary>Opens a key by the name under which it is stored.</summary>
     public Key OpenStored(ReadOnlySpan<byte> stored) =>
@@ -743,7 +745,7 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
     private void RewriteIfLarge(KeyEntry entry)
     {
         if (!_runsCommands && _ticket is { Reservation: null, HasRewritten: false } && _presence.IsHere(entry.Partition) &&
-            _data.LargeKeys.IsLarge(count: 0, LargeKeyLimits.SizeOf(_data, entry).Bytes, _data.Memory.BytesMax))
+            _data.LargeKeys.IsLarge(count: 0, _data.SizeOf(entry).Bytes, _data.Memory.BytesMax))
         {
             throw new LargeResultException { KeyToRewrite = entry.Name };
         }
@@ -997,14 +999,14 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
 
     public override bool TryStreamKeys(ReadOnlySpan<byte> pattern)
     {
-        if (_runsCommands || !_presence.HasAll || !_data.HasColdKeys || Flushes.HasAny || Flushes.AwaitsSweep(_space) ||
-            _presence.Count(_data, _space).Keys < Limits.StreamedKeysMin)
+        if (_runsCommands || !_presence.HasAll || !_data.HasColdKeys || Flushes.HasAny || Flushes.AwaitsSweep(Space) ||
+            _presence.Count(_data, Space).Keys < Limits.StreamedKeysMin)
         {
             return false;
         }
 
-        IEnumerable<ushort> partitions = PartitionSet.All.Members.Where(partition => _presence.IsHere(partition) && _data.CountIn(_space, partition) > 0);
-        _stream = _reader.Streams.OpenKeys(_space, partitions, new KeyListFilter(_data, _space, pattern.ToArray(), _moment), _ticket?.Reserving);
+        IEnumerable<ushort> partitions = PartitionSet.All.Members.Where(partition => _presence.IsHere(partition) && _data.CountIn(Space, partition) > 0);
+        _stream = _reader.Streams.OpenKeys(Space, partitions, new KeyListFilter(_data, Space, pattern.ToArray(), _moment), _ticket?.Reserving);
         return true;
     }
 
@@ -1018,14 +1020,14 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
 
     public override ulong ScanKeys(ulong cursor, long count, KeyVisitor visit)
     {
-        if (Flushes.HasEmptied(_space))
+        if (Flushes.HasEmptied(Space))
         {
-            Array.ForEach(Flushes.KeysOf(_space), entry => visit(StoredName.ForClients(entry.Name), _types.TypeOf(entry)!));
+            Array.ForEach(Flushes.KeysOf(Space), entry => visit(StoredName.ForClients(entry.Name), _types.TypeOf(entry)!));
             return 0;
         }
 
-        (ulong next, KeyPageRequest? needed) = Flushes.AwaitsSweep(_space) ? default :
-            _walk.Visit(_space, cursor, count, _moment, _ticket!.Supplies.KeyPages, ReadsKeysInline, visit);
+        (ulong next, KeyPageRequest? needed) = Flushes.AwaitsSweep(Space) ? default :
+            _walk.Visit(Space, cursor, count, _moment, _ticket!.Supplies.KeyPages, ReadsKeysInline, visit);
         Needs.KeyPage ??= needed;
         return next;
     }
@@ -1033,7 +1035,7 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
     public override ulong ScanCluster(ulong cursor, long count, ReadOnlySpan<byte> pattern, KeyVisitor visit) =>
         !_presence.IsPartial || (_presence.HasAll && cursor == 0 && count == long.MaxValue)
             ? ScanKeys(cursor, count, visit)
-            : WalkCluster(_space).Visit(cursor, count, pattern.ToArray(), visit);
+            : WalkCluster(Space).Visit(cursor, count, pattern.ToArray(), visit);
 
     public override long CountClusterKeys(int database) =>
         _presence.HasAll ? CountKeys(database) : WalkCluster(SpaceOf(database)).Count();
@@ -1044,16 +1046,16 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
     {
         if (!_presence.HasAll)
         {
-            return WalkCluster(_space).Draw();
+            return WalkCluster(Space).Draw();
         }
 
-        if (Flushes.HasEmptied(_space))
+        if (Flushes.HasEmptied(Space))
         {
-            return Flushes.KeysOf(_space) is [_, ..] keys ? StoredName.ForClients(keys[Random.Next(keys.Length)].Name).ToArray() : null;
+            return Flushes.KeysOf(Space) is [_, ..] keys ? StoredName.ForClients(keys[Random.Next(keys.Length)].Name).ToArray() : null;
         }
 
-        (byte[]? name, KeyPageRequest? needed) = Flushes.AwaitsSweep(_space) ? default :
-            _walk.Draw(_space, _moment, Random, _ticket!.Supplies.KeyPages, ReadsKeysInline, isOnly: !_runsCommands);
+        (byte[]? name, KeyPageRequest? needed) = Flushes.AwaitsSweep(Space) ? default :
+            _walk.Draw(Space, _moment, Random, _ticket!.Supplies.KeyPages, ReadsKeysInline, isOnly: !_runsCommands);
         Needs.KeyPage ??= needed;
         return name;
     }
@@ -1062,7 +1064,7 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
     /// each checkpoint would outdate them all.</summary>
     private bool ReadsKeysInline => _ticket?.Supplies.Misses >= CallPages.MissesMax;
 
-    public override void FlushDatabase() => Flushes.Add(_space);
+    public override void FlushDatabase() => Flushes.Add(Space);
 
     public override void FlushAll() => Flushes.Add(space: null);
 
@@ -1184,7 +1186,7 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
             keys.First < args.Count && !command.Has(CommandFlags.WholeKeyspace))
         {
             // Mostly the key of the command before: it need not be hashed again.
-            KeyIdentity key = Names.Identify(_space, args[keys.First]);
+            KeyIdentity key = Names.Identify(Space, args[keys.First]);
             Names.Hint(key);
             Shard shard = _data.ShardOf(key.Partition);
             Needs.Shards = (1UL << shard.Index) & ~Entered;
@@ -1199,7 +1201,7 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
     private bool IsSingle(RecordKind kind) => ReferenceEquals(kind, _types.Single?.Kind);
 
     /// <summary>The key's entry, or null when the table has none.</summary>
-    public static KeyEntry? Find(Key key) => key.Handle as KeyEntry ?? ((AbsentKey)key.Handle).Entry;
+    public static KeyEntry? Find(Key key) => AbsentKey.EntryOf(key);
 
     /// <summary>The key's entry when a reader sees the key. The call waits until its trimmed ranges are swept.</summary>
     private KeyEntry? Seen(Key key)

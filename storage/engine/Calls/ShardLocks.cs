@@ -58,10 +58,11 @@ internal sealed class ShardLocks(Shard[] shards)
     /// <param name="mask">Where the keys are.</param>
     /// <param name="command">The row.</param>
     /// <param name="args">The arguments.</param>
-    /// <param name="call">Knows under which names keys are stored.</param>
+    /// <param name="names">Makes the stored names of keys.</param>
+    /// <param name="space">That of the call's database.</param>
     /// <param name="ticket">The call's.</param>
     /// <returns>False when the call may run.</returns>
-    public bool HoldBack(ulong mask, CommandSpec command, CommandArgs args, EngineCall call, CallTicket ticket)
+    public bool HoldBack(ulong mask, CommandSpec command, CommandArgs args, CallNames names, int space, CallTicket ticket)
     {
         // Who has its turn at one key does not wait for another's at the next: two could wait for each other.
         if (!HasTurns(mask) || ticket.HasTurn || EntersAll(command, args))
@@ -73,7 +74,7 @@ internal sealed class ShardLocks(Shard[] shards)
         command.Keys.TryFind(args, ticket.KeyIndexes);
         foreach (int index in ticket.KeyIndexes)
         {
-            ReadOnlySpan<byte> name = call.NameOf(args[index]);
+            ReadOnlySpan<byte> name = names.In(space, args[index]);
             if (ShardOf(name).Waiters.HoldBack(name, ticket))
             {
                 return true;

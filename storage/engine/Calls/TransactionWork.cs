@@ -54,7 +54,7 @@ internal readonly struct TransactionWork(Transaction transaction, TimeProvider t
     {
         for (int i = 0; i < transaction.Count; i++)
         {
-            if (locks.HoldBack(mask, transaction.CommandAt(i), transaction.ArgsAt(i), call, ticket))
+            if (locks.HoldBack(mask, transaction.CommandAt(i), transaction.ArgsAt(i), call.Names, call.Space, ticket))
             {
                 return true;
             }

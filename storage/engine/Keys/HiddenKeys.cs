@@ -36,28 +36,6 @@ internal sealed class HiddenKeys
         }
     }
 
-    /// <summary>Loads the listed keys, before the journal is replayed.</summary>
-    /// <exception cref="StorageException">The store failed.</exception>
-    public static void Load(KeyspaceData data, IStore store, ColdReader reader)
-    {
-        foreach ((byte[] row, _) in RowPages.Read(store, [StorageKeys.HiddenKeys], [StorageKeys.HiddenKeys + 1]))
-        {
-            byte[] name = row[1..];
-            var key = new ColdKey(data.HashOf(name), KeyspaceData.PartitionOf(name), name);
-            var pins = new CallSupplies();
-            KeyEntry entry = reader.Load(key.HeadOnly(), pins);
-            Shard shard = data.ShardOf(key.Partition);
-            lock (shard.Lock)
-            {
-                // If a flush has dropped the key, the next checkpoint deletes its row.
-                data.Hidden.Settle(entry);
-                shard.MarkDirty(entry);
-            }
-
-            pins.Release();
-        }
-    }
-
     public bool HasIn(ushort partition)
     {
         lock (_entries)

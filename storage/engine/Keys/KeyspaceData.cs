@@ -148,6 +148,14 @@ internal sealed class KeyspaceData
     /// <summary>Whether a collection is paged, although it is small enough to be resident.</summary>
     public bool IsMedium(Collection elements) => elements.IsPaged && !NeedsPaging(elements.Counts.Total, elements.PayloadBytes);
 
+    /// <summary>The records and bytes of a copy of a key. A value that cannot be written in parts counts as empty.</summary>
+    public (long Records, long Bytes) SizeOf(KeyEntry key) => key switch
+    {
+        { Value.IsVisible: false, Elements: { } elements } => LargeKeyLimits.SizeOf(elements),
+        _ => (0, key.Value.TryGetLive(key.Value.Dot, out CellDot value) && ValuePages.CanPage(value) &&
+            !key.Value.HasCounter && Types.Single!.Kind.Copy is null ? value.Length : 0),
+    };
+
     /// <summary>Whether other nodes should send their commands to a key instead of caching it.</summary>
     public bool IsTooLargeToCache(KeyEntry? entry) => HasLargeValue(entry) || HasLargeCollection(entry);
 

@@ -1,5 +1,4 @@
 using Marekvs.Abstractions;
-using Marekvs.Abstractions.Crdt;
 
 namespace Marekvs.Storage.Engine;
 
@@ -70,15 +69,8 @@ internal readonly struct LargeKeyLimits(int? records, int? sentWholeBytes = null
         return IsLarge(count, bytes, memoryMax) || Math.Max(count * RecordCost, bytes) > Limits.LargeKeyBytes;
     }
 
-    /// <summary>The records and bytes of a copy of a key. A value that cannot be written in parts counts as empty.</summary>
-    public static (long Records, long Bytes) SizeOf(KeyspaceData data, KeyEntry key) => key switch
-    {
-        { Value.IsVisible: false, Elements: { } elements } => SizeOf(elements),
-        _ => (0, key.Value.TryGetLive(key.Value.Dot, out CellDot value) && data.ValuePages.CanPage(value) &&
-            !key.Value.HasCounter && data.Types.Single!.Kind.Copy is null ? value.Length : 0),
-    };
-
-    private static (long Records, long Bytes) SizeOf(Collection elements)
+    /// <summary>The records and bytes of a copy of a collection.</summary>
+    public static (long Records, long Bytes) SizeOf(Collection elements)
     {
         long count = elements.Counts.Total - (elements.Hidden?.Records ?? 0);
         return (count, elements.Hidden is null ? elements.PayloadBytes : elements.AverageBytes * count);
