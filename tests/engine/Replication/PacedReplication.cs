@@ -41,7 +41,15 @@ internal static class PacedReplication
         for (var entries = new RecordWriter(); position < source.Journal.End.Position; entries.Clear())
         {
             JournalRange range = source.Journal.Read(position, 32 * 1024, PartitionSet.All, entries);
-            Assert.AreEqual(ApplyOutcome.Applied, target.Streams.Apply(source.Origin, range, entries.Written));
+            ApplyOutcome outcome = target.Streams.Apply(source.Origin, range, entries.Written);
+            if (outcome == ApplyOutcome.OutOfPlace)
+            {
+                // A publication is postponed while a checkpoint runs.
+                await to.Keyspace.CheckpointAsync();
+                outcome = target.Streams.Apply(source.Origin, range, entries.Written);
+            }
+
+            Assert.AreEqual(ApplyOutcome.Applied, outcome);
             await (target.AwaitsStore ? to.Keyspace.CheckpointAsync() : Task.CompletedTask);
             position = range.To;
         }

@@ -35,6 +35,8 @@ public sealed class StoredResetTests : IAsyncDisposable
         C.Run("ZINCRBY z 1 7000");
 
         Assert.DoesNotStartWith("-", A.Run(command));
+        await A.Keyspace.TickAsync();
+        await Eventually.HoldsAsync("the counters are reset", () => A.Keyspace.Data.Hidden.All.Length == 0);
         await PullAsync(B, A);
 
         Assert.IsLessThan(3 * Budget, _peak);
