@@ -12,7 +12,6 @@ internal sealed class RangeSweeps(JobWorker worker)
     /// <summary>The number of elements from which a removal is written as a range tombstone.</summary>
     public int Threshold { get; init; } = int.MaxValue;
 
-
     public IReadOnlyList<RangeSweep> All => _all;
 
     public bool IsEmpty => _all.Length == 0;

@@ -121,7 +121,6 @@ internal sealed class KeyspaceData
 
     public HiddenKeys Hidden { get; } = new();
 
-
     /// <summary>Whether Redis replicas are sent the changes. It is only switched on with all shards locked.</summary>
     public bool HasReplicas { get; set; }
 
