@@ -144,7 +144,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
             TakeSnapshot = history.TakeSnapshot,
         };
         _builds = new BuildServices(_data, _context, _runner, _waits.Backlog, _notifications, logger);
-        _largeKeys = new LargeKeyWork(_builds, time, options.RunsInline);
+        _largeKeys = new LargeKeyWork(_builds, time);
         _eviction = new EvictionControl(_data, _context, _runner, _reader, new Random((int)hashSeed));
         _reaper = new Reaper(_data, _context, _reader, expiry, calls, commit);
         var sweeping = new EngineCall(_data, _context, _reader, _tombstones, _notifications, _refusals, locks, random);

@@ -8,7 +8,7 @@ namespace Marekvs.Storage.Engine;
 
 /// <summary>Starts and stops the <see cref="Worker"/>s: one for each build, and one for the cleanup of hidden keys.</summary>
 /// <remarks>In a simulation a worker advances by one step at every tick, and whenever its client runs.</remarks>
-internal sealed class LargeKeyWork(BuildServices services, TimeProvider time, bool runsInline) : IAsyncDisposable
+internal sealed class LargeKeyWork(BuildServices services, TimeProvider time) : IAsyncDisposable
 {
     /// <summary>The steps of the cleanup at each tick of a simulation.</summary>
     private const int SimulatedCleanupSteps = 8;
@@ -19,6 +19,8 @@ internal sealed class LargeKeyWork(BuildServices services, TimeProvider time, bo
     private readonly List<Worker> _workers = [];
     private Worker? _cleaner;
     private bool _hasCleanupFailed;
+
+    private bool IsInline => services.Data.Jobs.IsInline;
 
     /// <summary>Runs a command whose result is large, or continues to wait for it.</summary>
     public ExecuteOutcome Execute(CommandSpec command, CommandArgs args, ISession session, RespWriter writer, CallTicket ticket)
@@ -36,7 +38,7 @@ internal sealed class LargeKeyWork(BuildServices services, TimeProvider time, bo
             var request = new BuildRequest(built, new KeptArguments(args), session, writer.ProtocolVersion);
             ticket.Build = build = new Build(services, reservation, request, ticket);
             ticket.ReleaseResources();
-            build.Worker = Start(worker => build.Run(worker, runsInline ? null : _builds));
+            build.Worker = Start(worker => build.Run(worker, IsInline ? null : _builds));
         }
 
         if (build.Worker!.TryAdvance())
@@ -51,7 +53,7 @@ internal sealed class LargeKeyWork(BuildServices services, TimeProvider time, bo
 
     public Worker Start(Action<Worker> work)
     {
-        var worker = new Worker(runsInline, time, _closing.Token);
+        var worker = new Worker(IsInline, time, _closing.Token);
         lock (_workers)
         {
             _workers.RemoveAll(static other => other.HasEnded);
@@ -71,7 +73,7 @@ internal sealed class LargeKeyWork(BuildServices services, TimeProvider time, bo
             workers = [.. _workers];
         }
 
-        while (runsInline && Array.Find(workers, static worker => !worker.HasEnded) is { } next)
+        while (IsInline && Array.Find(workers, static worker => !worker.HasEnded) is { } next)
         {
             next.TryAdvance();
         }
@@ -88,7 +90,7 @@ internal sealed class LargeKeyWork(BuildServices services, TimeProvider time, bo
             _cleaner = Start(worker => CleanUp(worker, due));
         }
 
-        Array.ForEach(runsInline ? _workers.ToArray() : [], static worker => worker.TryAdvance());
+        Array.ForEach(IsInline ? _workers.ToArray() : [], static worker => worker.TryAdvance());
         for (int step = 1; step < SimulatedCleanupSteps && _cleaner?.TryAdvance() == true; step++)
         {
         }
@@ -98,7 +100,7 @@ internal sealed class LargeKeyWork(BuildServices services, TimeProvider time, bo
     {
         _closing.Cancel();
         Task ended = WhenIdle();
-        await (runsInline ? Task.CompletedTask : ended).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await (IsInline ? Task.CompletedTask : ended).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
         _builds.Dispose();
     }

@@ -547,7 +547,9 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
         : elements.Cost;
 
     /// <summary>Whether a key is too large to be copied within a call.</summary>
-    public bool IsLarge(Key key) => SeenUnswept(key) is { } entry &&
+    public bool IsLarge(Key key) => SeenUnswept(key) is { } entry && IsLarge(entry);
+
+    private bool IsLarge(KeyEntry entry) =>
         _data.SizeOf(entry) is var (records, bytes) && _data.LargeKeys.IsLarge(records, bytes, _data.Memory.BytesMax);
 
     public override void TakeBackAll()
@@ -745,7 +747,7 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
     private void RewriteIfLarge(KeyEntry entry)
     {
         if (!_runsCommands && _ticket is { Reservation: null, HasRewritten: false } && _presence.IsHere(entry.Partition) &&
-            _data.LargeKeys.IsLarge(count: 0, _data.SizeOf(entry).Bytes, _data.Memory.BytesMax))
+            IsLarge(entry))
         {
             throw new LargeResultException { KeyToRewrite = entry.Name };
         }
