@@ -133,6 +133,13 @@ internal sealed class SimulatedCluster : IDisposable
         }
     }
 
+    /// <summary>Advances all clocks at once, with no steps in between.</summary>
+    public void Jump(long milliseconds)
+    {
+        Now += milliseconds;
+        Nodes.ForEach(node => node.Time.Advance(TimeSpan.FromMilliseconds(milliseconds)));
+    }
+
     /// <summary>Goes on until something holds.</summary>
     /// <returns>Whether it did in time.</returns>
     public bool RunUntil(Func<bool> holds, long most)

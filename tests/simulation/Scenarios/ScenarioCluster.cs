@@ -64,6 +64,20 @@ internal sealed class ScenarioCluster : IDisposable
 
     public void Wait(long milliseconds) => _cluster.Run(milliseconds);
 
+    /// <summary>Advances to a time, in seconds since the start, in a few jumps with ordinary steps between them.</summary>
+    public void SkipTo(long seconds)
+    {
+        const int RunMilliseconds = 1500;
+        long until = SimulatedCluster.StartMilliseconds + (seconds * 1000);
+        for (int jumps = 3; jumps > 0; jumps--)
+        {
+            _cluster.Run(RunMilliseconds);
+            _cluster.Jump(Math.Max(0, ((until - Now) / jumps) - (2 * RunMilliseconds)));
+        }
+
+        _cluster.Run(until - Now);
+    }
+
     /// <summary>Waits until something holds.</summary>
     public void WaitUntil(Func<bool> holds, string what) => Assert.IsTrue(_cluster.RunUntil(holds, SettleMilliseconds), what);
 
@@ -150,13 +164,8 @@ internal sealed class ScenarioCluster : IDisposable
         return string.Join(' ', texts);
     }
 
-    public void Dispose() => _cluster.Dispose();
-
-    private static IEnumerable<string> Flatten(ReplyText reply) =>
-        reply.Text is { } text ? [text.TrimStart(':')] : reply.Parts.SelectMany(Flatten);
-
     /// <summary>Fills journals until a checkpoint lets what was written go.</summary>
-    private void ForgetJournals()
+    public void ForgetJournals()
     {
         for (int round = 0; round < 3; round++)
         {
@@ -171,4 +180,9 @@ internal sealed class ScenarioCluster : IDisposable
             _cluster.Run(2200);
         }
     }
+
+    public void Dispose() => _cluster.Dispose();
+
+    private static IEnumerable<string> Flatten(ReplyText reply) =>
+        reply.Text is { } text ? [text.TrimStart(':')] : reply.Parts.SelectMany(Flatten);
 }

@@ -1,0 +1,29 @@
+namespace Marekvs.Simulation.Tests.Merges;
+
+/// <summary>The results that no serial order gives, each with the row of the manual's merge table that states it.</summary>
+internal static class MergeTable
+{
+    public static readonly Row[] Rows =
+    [
+        new("Two pops", NeedsTwoCoordinators: true, static pair =>
+            pair.First == pair.Second && pair.First is "LPOP k" or "ZPOPMIN k" ? [.. pair.Setup, pair.First] : null),
+        new("A delete and a write to a key with a TTL", NeedsTwoCoordinators: false, static pair =>
+            pair.Setup is [_, string expiry] && Beside(pair, "DEL k", "GETDEL k") is { } write && IsAddition(write)
+                ? [write, expiry]
+                : null),
+    ];
+
+    /// <returns>The other command of a pair that has one of these; otherwise null.</returns>
+    private static string? Beside(WritePair pair, params string[] commands) =>
+        commands.Contains(pair.First) ? pair.Second : commands.Contains(pair.Second) ? pair.First : null;
+
+    /// <summary>Whether a command changes part of a key and keeps its TTL.</summary>
+    private static bool IsAddition(string command) => !command.StartsWith("SET ", StringComparison.Ordinal);
+
+    /// <param name="Name">The first cell of the row.</param>
+    /// <param name="NeedsTwoCoordinators">Whether a common coordinator rules the result out.</param>
+    /// <param name="Equivalent">
+    /// The commands that give the row's result on a standalone node; null for a pair that the row does not cover.
+    /// </param>
+    public sealed record Row(string Name, bool NeedsTwoCoordinators, Func<WritePair, string[]?> Equivalent);
+}
