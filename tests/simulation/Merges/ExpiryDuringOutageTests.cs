@@ -85,7 +85,7 @@ public sealed class ExpiryDuringOutageTests
         cluster.Expect("TTL s", "-1");
         if (!isRenewed)
         {
-            cluster.WaitUntil(() => cluster.Nodes.All(node => node.Store.Count < Members / 10), "old members are purged");
+            cluster.WaitUntil(() => cluster.Nodes.All(node => node.Store.Count < Members / 10), "the purge");
         }
 
         cluster.Check();

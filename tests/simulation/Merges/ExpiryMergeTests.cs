@@ -52,7 +52,8 @@ public sealed class ExpiryMergeTests
         new("the new content gets the renewed TTL", Hash, $"X {Renew}", "Y HSET k seen 1",
             "hash cart=tea seen=1 user=ann @900000"),
         new("a second life that ends is part of the renewed one", Hash, $"X {Renew}",
-            "Y HSET k seen 1; Y EXPIREAT k @300", "hash cart=tea seen=1 user=ann @900000|hash cart=tea user=ann @900000"),
+            "Y HSET k seen 1; Y EXPIREAT k @300",
+            "hash cart=tea seen=1 user=ann @900000|hash cart=tea user=ann @900000"),
         new("a persisted set keeps its members", Set, "X PERSIST k", "Y SADD k eve", "set ann bob eve"),
         new("a renewed counter keeps its total", Counter, $"X {Renew}", "Y INCR k", "string 6 @900000"),
         new("so does one that the late writer had counted", Counter, $"Y {Renew}", "X INCR k", "string 6 @900000"),
@@ -89,8 +90,8 @@ public sealed class ExpiryMergeTests
         new("a lock is taken again", "SET k a NX EXAT @100", "", "Y SET k b NX EXAT @900000", "string b @900000"),
         new("a lock is taken after an unseen one has ended", "", "X SET k a NX EXAT @100",
             "Y SET k b NX EXAT @900000", "string b @900000"),
-        new("the loser of two locks may outlast the winner", "", "X SET k a NX EXAT @100; Y SET k b NX EXAT @900000", "",
-            "none|string b @900000"),
+        new("the loser of two locks may outlast the winner", "", "X SET k a NX EXAT @100; Y SET k b NX EXAT @900000",
+            "", "none|string b @900000"),
         new("the loser of two SETs may outlast the winner", "", "X SET k a EXAT @900000; Y SET k b EXAT @100", "",
             "none|string a @900000"),
     ];
@@ -98,15 +99,18 @@ public sealed class ExpiryMergeTests
     /// <summary>No TTL ends before the writes meet, so these also run on connected nodes.</summary>
     private static readonly ExpiryStory[] Races =
     [
-        new("a limiter is reset and used", $"{Limiter} @900000", $"X DEL k; Y {Limiter} @800000", "", "string 1 @900000"),
-        new("a limiter is used and reset", $"{Limiter} @900000", $"Y {Limiter} @800000; X DEL k", "", "string 1 @900000"),
+        new("a limiter is reset and used", $"{Limiter} @900000", $"X DEL k; Y {Limiter} @800000", "",
+            "string 1 @900000"),
+        new("a limiter is used and reset", $"{Limiter} @900000", $"Y {Limiter} @800000; X DEL k", "",
+            "string 1 @900000"),
         new("a field counter is reset and used", $"HSET k other 1; HINCRBY k f 5; {RenewField}",
             "X HDEL k f; Y HINCRBY k f 1", "", "hash f=1@900000 other=1"),
         new("a field counter is used while its hash is deleted", $"HINCRBY k f 5; {RenewField}",
             "X DEL k; Y HINCRBY k f 1", "", "hash f=1@900000"),
         new("a hash is deleted and written", $"HSET k user ann; {Renew}", "X DEL k; Y HSET k seen 1", "",
             "hash seen=1 @900000"),
-        new("a set is emptied and written", $"SADD k ann; {Renew}", "X SREM k ann; Y SADD k eve", "", "set eve @900000"),
+        new("a set is emptied and written", $"SADD k ann; {Renew}", "X SREM k ann; Y SADD k eve", "",
+            "set eve @900000"),
         new("the later SET has a TTL", "", "X SET k a; Y SET k b EXAT @900000", "", "string b @900000"),
         new("the later SET has none", "", "X SET k a EXAT @900000; Y SET k b", "", "string b"),
         new("the later SET has a shorter TTL", "", "X SET k a EXAT @900000; Y SET k b EXAT @800000", "",
@@ -115,9 +119,11 @@ public sealed class ExpiryMergeTests
             "string b @900000"),
         new("the earlier SET NX has a shorter TTL", "", "X SET k a NX EXAT @800000; Y SET k b NX EXAT @900000", "",
             "string a @800000"),
-        new("the later field has a TTL", "", "X HSET k f a; Y HSETEX k EXAT @900000 FIELDS 1 f b", "", "hash f=b@900000"),
+        new("the later field has a TTL", "", "X HSET k f a; Y HSETEX k EXAT @900000 FIELDS 1 f b", "",
+            "hash f=b@900000"),
         new("the later field has none", "", "X HSETEX k EXAT @900000 FIELDS 1 f a; Y HSET k f b", "", "hash f=b"),
-        new("SET removes the TTL despite an increment", $"INCRBY k 5; {Renew}", "X SET k 10; Y INCR k", "", "string 11"),
+        new("SET removes the TTL despite an increment", $"INCRBY k 5; {Renew}", "X SET k 10; Y INCR k", "",
+            "string 11"),
         new("a write does not undo a shorter TTL", $"SADD k ann; {Renew}", "X EXPIREAT k @800000; Y SADD k eve", "",
             "set ann eve @800000"),
         new("a write does not undo PERSIST", $"SADD k ann; {Renew}", "X PERSIST k; Y SADD k eve", "", "set ann eve"),
@@ -130,7 +136,8 @@ public sealed class ExpiryMergeTests
 
     [TestMethod]
     public void AllStories_AfterDaysApart_EndAsExpected() =>
-        StoryRun.PlayAcross(Outage.Days, Delivery.Stream, [.. Renewals, .. WritesAfterExpiry, .. ExpiredKeys, .. Races]);
+        StoryRun.PlayAcross(
+            Outage.Days, Delivery.Stream, [.. Renewals, .. WritesAfterExpiry, .. ExpiredKeys, .. Races]);
 
     [TestMethod]
     [TestCategory(Tier.Integration)]
@@ -175,7 +182,8 @@ public sealed class ExpiryMergeTests
         using var run = new StoryRun(
             [
                 new("a set", Set, $"X {Renew}; Y DEL k", "X SADD k eve", "set eve"),
-                new("an emptied set", $"SADD k ann bob; {Renew}", "X SREM k ann; Y SREM k bob", "X SADD k eve", "set eve"),
+                new("an emptied set", $"SADD k ann bob; {Renew}", "X SREM k ann; Y SREM k bob", "X SADD k eve",
+                    "set eve"),
                 new("a counter", Counter, $"X {Renew}; Y DEL k", "Y INCR k", "string 1"),
                 new("a field", FieldCounter, $"X {RenewField}; Y HDEL k f", "Y HINCRBY k f 1", "hash f=1 other=1"),
             ],
@@ -200,7 +208,8 @@ public sealed class ExpiryMergeTests
                 new("a hash", Hash, "Y HSET k card 1", "", "none"),
                 new("a string", Text, "Y APPEND k e", "", "none"),
                 new("a field counter", FieldCounter, "Y HINCRBY k f 1", "", "hash other=1"),
-                new("a counter in its next window", Counter, "Y INCRBY k 10", $"X {Limiter} @900000", "string 1 @900000"),
+                new("a counter in its next window", Counter, "Y INCRBY k 10", $"X {Limiter} @900000",
+                    "string 1 @900000"),
             ],
             delivery,
             swapsSides: false);

@@ -51,14 +51,15 @@ internal static class KeyText
         IEnumerable<string> content = type switch
         {
             Absent => [],
-            "string" => [read("GET").Text is ['H', 'Y', 'L', 'L', ..] ? $"count{read("PFCOUNT").Text}" : Escape(read("GET"))],
+            "string" when read("GET").Text is ['H', 'Y', 'L', 'L', ..] => [$"count{read("PFCOUNT").Text}"],
+            "string" => [Escape(read("GET"))],
             "hash" => read("HGETALL").Texts.Chunk(2).Select(field).Order(StringComparer.Ordinal),
             "set" => read("SMEMBERS").Texts.Order(StringComparer.Ordinal),
             "zset" => read("ZRANGE", "0", "-1", "WITHSCORES").Texts.Chunk(2).Select(pair => $"{pair[0]}={pair[1]}"),
             "list" => read("LRANGE", "0", "-1").Texts,
             "stream" => read("XRANGE", "-", "+").Parts.Select(entry => entry.Parts[1].Texts[1]),
             "ReJSON-RL" => [read("JSON.GET").Text!],
-            "TSDB-TYPE" => read("TS.RANGE", "-", "+").Parts.Select(sample => string.Join('=', sample.Texts).TrimStart(':')),
+            "TSDB-TYPE" => read("TS.RANGE", "-", "+").Parts.Select(sample => string.Join('=', sample.Texts)[1..]),
             _ => throw new NotSupportedException(type),
         };
         return string.Join(' ', content.Prepend(type)) + Time(read("EXPIRETIME"), " @");

@@ -1,6 +1,6 @@
 namespace Marekvs.Simulation.Tests.Merges;
 
-/// <summary>The results that no serial order gives, each with the row of the manual's merge table that states it.</summary>
+/// <summary>The results that no serial order gives, each with its row in the manual's merge table.</summary>
 internal static class MergeTable
 {
     public static readonly Row[] Rows =

@@ -90,7 +90,7 @@ internal sealed class StoryRun : IDisposable
             string[] found = [.. nodes.Select(node => KeyText.Describe(node, key)).Distinct()];
             if (found.Length > 1 || !allowed.Contains(found[0]))
             {
-                wrong.Add($"{story.Name} (X is {x}): '{string.Join("' / '", found)}', not '{string.Join('|', allowed)}'");
+                wrong.Add($"{story.Name} (X is {x}): {string.Join(" / ", found)}, not {string.Join('|', allowed)}");
             }
         }
 

@@ -20,7 +20,8 @@ internal sealed record WritePair(string[] Setup, string First, string Second)
     [
         ("SET k 55", ["INCRBY k #", "APPEND k #", "SETRANGE k # 7", "SETBIT k 1# 1", "GETDEL k"]),
         ("INCRBY k 55", ["INCRBY k #", "APPEND k #"]),
-        ("HSET k f 5 g 6", ["HSET k f #0", "HSET k new# 1", "HINCRBY k f #", "HDEL k f", "HEXPIREAT k @25# FIELDS 1 f"]),
+        ("HSET k f 5 g 6",
+            ["HSET k f #0", "HSET k new# 1", "HINCRBY k f #", "HDEL k f", "HEXPIREAT k @25# FIELDS 1 f"]),
         ("SADD k a", ["SADD k new#", "SADD k a", "SREM k a"]),
         ("ZADD k 5 a 6 b", ["ZADD k #0 a", "ZADD k XX #1 a", "ZINCRBY k # a", "ZREM k a", "ZPOPMIN k"]),
         ("RPUSH k a b c", ["RPUSH k new#", "RPUSHX k more#", "LPOP k", "LSET k 0 set#", "LTRIM k 0 1"]),

@@ -17,7 +17,7 @@ namespace Marekvs.Simulation.Tests.Merges;
 
 /// <summary>
 /// Any two concurrent writes end as one of their serial orders does on a standalone node, or as a row of the manual's
-/// merge table says. Each pair has its own key, which is read after the merge and again after the short TTLs have ended.
+/// merge table says. Each pair has its own key, which is read after the merge and after the short TTLs have ended.
 /// </summary>
 [TestClass]
 [TestCategory(Tier.Integration)]
@@ -50,13 +50,17 @@ public sealed class WritePairTests
         cluster.Wait(2000);
         cluster.Network.Latency = static (_, _) => 30;
         RoutedClient[] send(SimulatedNode node, Func<WritePair, string> command) =>
-            [.. Pairs.Select((pair, i) => new RoutedClient(node).SendWords(KeyText.Words(command(pair), KeyText.Name(i))))];
+        [
+            .. Pairs.Select((pair, i) => KeyText.Words(command(pair), KeyText.Name(i)))
+                .Select(words => new RoutedClient(node).SendWords(words)),
+        ];
 
         RoutedClient[] first = send(cluster.A, static pair => pair.First);
         cluster.Wait(10);
         RoutedClient[] clients = [.. first, .. send(cluster.C, static pair => pair.Second)];
         cluster.WaitUntil(() => Array.TrueForAll(clients, static client => client.IsIdle), "all commands are answered");
-        await ExpectSerialOrDocumented(Observe(cluster), MergeTable.Rows.Where(static row => !row.NeedsTwoCoordinators));
+        await ExpectSerialOrDocumented(
+            Observe(cluster), MergeTable.Rows.Where(static row => !row.NeedsTwoCoordinators));
     }
 
     [TestMethod]
@@ -104,14 +108,14 @@ public sealed class WritePairTests
             allowed.Add(await RunStandalone(row.Equivalent));
         }
 
-        Report(i => allowed.Exists(results => results[i] == outcomes[i])
-            ? null
-            : $"{outcomes[i]}, not {string.Join(" or ", allowed.Select(results => results[i]).OfType<Outcome>().Distinct())}");
+        IEnumerable<Outcome> right(int i) => allowed.Select(results => results[i]).OfType<Outcome>().Distinct();
+        Report(i => right(i).Contains(outcomes[i]) ? null : $"{outcomes[i]}, not {string.Join(" or ", right(i))}");
     }
 
     private static void Report(Func<int, string?> faultOf)
     {
-        string[] faults = [.. Pairs.Select((pair, i) => faultOf(i) is { } fault ? $"{pair}: {fault}" : null).OfType<string>()];
+        string[] faults =
+            [.. Pairs.Select((pair, i) => faultOf(i) is { } fault ? $"{pair}: {fault}" : null).OfType<string>()];
         Assert.IsTrue(faults.Length == 0, $"{faults.Length} of {Pairs.Length} pairs:\n{string.Join('\n', faults)}");
     }
 
@@ -132,7 +136,7 @@ public sealed class WritePairTests
         return [.. merged.Zip(read(), static (before, after) => before is null ? null : new Outcome(before, after!))];
     }
 
-    /// <summary>As between two connected regions: each command runs on its own node while the other is on its way.</summary>
+    /// <summary>As between two connected regions: each command runs while the other is on its way.</summary>
     private static Outcome[] RunConnected()
     {
         using ScenarioCluster cluster = Prepare(Delivery.Stream);
@@ -174,11 +178,12 @@ public sealed class WritePairTests
         return outcomes;
     }
 
-    /// <returns>For each pair its key; or all versions of it, which equal no expected result, if the nodes disagree.</returns>
+    /// <returns>Each pair's key. If the nodes disagree, all its versions, which match no expected result.</returns>
     private static string[] Read(ScenarioCluster cluster)
     {
         cluster.Agree();
-        string read(string key) => string.Join(" / ", cluster.Nodes.Select(node => KeyText.Describe(node, key)).Distinct());
+        string read(string key) =>
+            string.Join(" / ", cluster.Nodes.Select(node => KeyText.Describe(node, key)).Distinct());
         return [.. Pairs.Select((_, i) => read(KeyText.Name(i)))];
     }
 

@@ -64,7 +64,7 @@ internal sealed class ScenarioCluster : IDisposable
 
     public void Wait(long milliseconds) => _cluster.Run(milliseconds);
 
-    /// <summary>Advances to a time, in seconds since the start, in a few jumps with ordinary steps between them.</summary>
+    /// <summary>Advances to a time, in seconds since the start, in a few jumps between ordinary steps.</summary>
     public void SkipTo(long seconds)
     {
         const int RunMilliseconds = 1500;
