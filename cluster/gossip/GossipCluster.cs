@@ -79,6 +79,8 @@ internal sealed class GossipCluster : ICluster, IMessageRelay, ICommandRouter, I
 
     public Stamp StableThrough(ushort partition, Stamp now) => _replication.StableThrough(partition, now);
 
+    public Stamp AbsentKnowThrough => _replication.AbsentKnowThrough;
+
     public long ReceivedThrough(VersionVector applied) => _replication.ReceivedThrough(applied);
 
     public long ClocksBehind => _replication.ClocksBehind;

@@ -25,7 +25,7 @@ internal sealed class SimulatedCluster : IDisposable
     public SimulatedCluster(SimulationOptions options, Random random)
     {
         (_options, _random) = (options, random);
-        Trace($"{options.Nodes} nodes, given up after {options.Replication.EvictMilliseconds} ms, journal kept: {options.RetainBytes > 0}");
+        Trace($"{options.Nodes} nodes, given up after {options.Replication.AbsentAfterMilliseconds} ms, journal kept: {options.RetainBytes > 0}");
         Network = new SimulatedNetwork(random) { Silence = options.SilenceMilliseconds };
         for (int i = 0; i < options.Nodes; i++)
         {
@@ -102,7 +102,7 @@ internal sealed class SimulatedCluster : IDisposable
             if (node.IsUp)
             {
                 node.Tick(Now);
-                HasGivenUp |= node.Replicator.Sessions.Any(session => Now - session.HeardAt >= _options.Replication.EvictMilliseconds);
+                HasGivenUp |= node.Replicator.Sessions.Any(session => Now - session.HeardAt >= _options.Replication.AbsentAfterMilliseconds);
                 Network.Collect(node, Now);
             }
         }

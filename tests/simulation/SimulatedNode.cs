@@ -187,6 +187,7 @@ internal sealed class SimulatedNode : IDisposable
         _catchUp = new CatchUp(_keyspace, Keeper);
         cluster.IsActive = Replicator.IsActive;
         cluster.StableThrough = Replicator.StableThrough;
+        cluster.AbsentKnowThrough = () => Replicator.Stability.AbsentKnowThrough;
         cluster.ReceivedThrough = Replicator.Progress.ReceivedThrough;
 
         // Replication has its own thread, which can run before the first view.

@@ -63,6 +63,7 @@ public sealed class SimulatedNode
         Protocols = new Conversations(outbox, keeper, replicator, replicator.Barrier);
         _inbox = Protocols.DeferApplies(replicator.Applies, Refuse);
         (cluster.StableThrough, cluster.IsActive) = (replicator.StableThrough, replicator.IsActive);
+        cluster.AbsentKnowThrough = () => replicator.Stability.AbsentKnowThrough;
         cluster.ReceivedThrough = replicator.Progress.ReceivedThrough;
         _commands.Open(Keyspace, registry.ToTable(), static () => null);
     }

@@ -38,6 +38,11 @@ public interface ICluster : IAsyncDisposable
     /// <param name="now">A fresh stamp of this node.</param>
     Stamp StableThrough(ushort partition, Stamp now);
 
+    /// <summary>The members that <see cref="StableThrough"/> does not wait for can know no later write of the others:
+    /// zero if no member is absent, and <see cref="Stamp.Latest"/> while that is unknown. It rises before a member is
+    /// no longer waited for, and falls only after <see cref="StableThrough"/> has restarted.</summary>
+    Stamp AbsentKnowThrough => Stamp.Zero;
+
     /// <summary>Whether an origin writes among the active nodes that keep a partition: the reset counters of one that was
     /// cut off, or that writes without keeping the partition, stay.</summary>
     /// <param name="partition">0 to 4095, or a number beyond for all of them.</param>

@@ -90,8 +90,9 @@ internal sealed record ReplicationOptions
     /// <summary>The store is given no more of it at once, however much it could take.</summary>
     public long LoadBytesMax { get; init; } = long.MaxValue;
 
-    /// <summary>A node that was not heard of for so long no longer holds back what waits for all.</summary>
-    public long EvictMilliseconds { get; init; } = 600_000;
+    /// <summary>A member without a connection counts as absent after this much silence. It only spares a brief
+    /// reconnection the restart of the stable timestamp: any value is safe.</summary>
+    public long AbsentAfterMilliseconds { get; init; } = 3000;
 
     /// <summary>The windows of all senders to one peer in another region, which is taken to have as much memory as this node.</summary>
     public long RegionWindowsBytes { get => field > 0 ? field : Math.Min(Limits.RegionWindowsBytesMax, Budget.SharedBytes); init; }

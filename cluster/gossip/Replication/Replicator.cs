@@ -23,10 +23,10 @@ internal sealed class Replicator(
     private PeerSession[] _ordered = [];
     private HashSet<ushort> _members = [];
     private ushort[] _left = [];
+    private IReadOnlyList<ushort> _removed = [];
     private ushort[] _serving = [];
     private ushort[] _joining = [];
     private bool _hasUnmetMembers;
-    private volatile bool _isInMinority;
     private uint _rounds;
     private long? _throttledAt;
 
@@ -97,6 +97,7 @@ internal sealed class Replicator(
         _members = [.. others[false], .. unmet];
         _hasUnmetMembers = view.Unmet.Count > 0;
         _left = [.. others[true]];
+        _removed = view.Removed;
         _serving = [.. view.Members.Where(m => m.State == MemberState.Active).Select(m => m.Origin.Node)];
         _joining = [.. view.Members.Where(m => m.State == MemberState.Joining).Select(m => m.Origin.Node)];
         foreach (ushort node in _members)
@@ -125,12 +126,17 @@ internal sealed class Replicator(
         _rounds += 1000;
         session.Comparison.Start(now, _rounds);
         UpdateWriters();
+        if (_activeAt is not null)
+        {
+            UpdateActive(now);
+        }
     }
 
     public void Disconnect(ushort node)
     {
         if (_sessions.TryGetValue(node, out PeerSession? session))
         {
+            NoteContacts();
             session.IsConnected = false;
             session.Sender.Stop();
             session.Comparison.Stop();
@@ -164,11 +170,8 @@ internal sealed class Replicator(
     /// <summary>Everything stamped up to here is applied on every active node that holds a partition.</summary>
     /// <param name="partition">The partition, or a number beyond the last for all of them.</param>
     /// <param name="now">A fresh stamp of this node.</param>
-    /// <remarks>The value for all partitions makes expiry final. A minority has none: it would remove keys whose TTL the majority
-    /// has extended, and repair would then delete them everywhere.</remarks>
     public Stamp StableThrough(ushort partition, Stamp now) =>
-        partition >= Limits.Partitions && _isInMinority ? Stamp.Zero
-        : Stability.IsAlone ? now
+        Stability.IsAlone ? now
         : partition < Limits.Partitions && !keeper.Holders.Even.Contains(partition) ? Stamp.Zero
         : Stability.Stable;
 
@@ -285,9 +288,12 @@ internal sealed class Replicator(
 
             // Read before the vector, which then covers whatever has prolonged such a life.
             Stamp expired = replica.ExpiredThrough;
+            VersionVector applied = replica.Applied;
+            NoteContacts();
             _message.Clear();
-            new StatusMessage(replica.Origin, end, keeper.Version, replica.Applied)
+            new StatusMessage(replica.Origin, end, keeper.Version, applied)
             {
+                Contacts = Stability.ReportContacts(),
                 ExpiredThrough = expired,
                 SyncAsked = syncs.Asked,
                 SyncDone = syncDone,
@@ -558,17 +564,24 @@ internal sealed class Replicator(
             ? !_serving.Contains(session.Node) || session.Status?.Applied[entry.Key] >= session.Sender.BegunAt
             : IsConnectedWriter(entry.Key) || session.Status?.Applied[entry.Key] >= entry.Value);
 
+    private void NoteContacts()
+    {
+        foreach (PeerSession session in _ordered.Where(static session => session.IsConnected))
+        {
+            Stability.NoteContact(session.Node);
+        }
+    }
+
     private void UpdateActive(long now)
     {
         _activeAt = now;
-        bool wasHeard(ushort node) =>
-            _sessions.TryGetValue(node, out PeerSession? session) && now - session.HeardAt < options.EvictMilliseconds;
+        bool isActive(ushort node) => _sessions.TryGetValue(node, out PeerSession? session) && (session.IsConnected ||
+            (_members.Contains(node) && now - session.HeardAt < options.AbsentAfterMilliseconds));
 
-        _isInMinority = 2 * (1 + _members.Count(wasHeard)) < 1 + _members.Count;
-
-        // Who has left is not waited for, but may start again while it sees nobody, and add to what was reset
-        // meanwhile.
-        Stability.SetActive(_members.Where(wasHeard), _members.Where(node => !wasHeard(node)).Concat(_left));
-        Progress.Forget(_sessions.Keys.Where(node => !_members.Contains(node) || !wasHeard(node)));
+        // A node that has left may start again while it is cut off, and serve its data.
+        ushort[] members = [.. _members, .. _left];
+        NoteContacts();
+        Stability.SetMembers(members, members.Where(isActive), _removed);
+        Progress.Forget(_sessions.Keys.Where(node => !_members.Contains(node) || !isActive(node)));
     }
 }

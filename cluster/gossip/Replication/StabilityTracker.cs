@@ -6,64 +6,75 @@ using Marekvs.Cluster.Gossip.Wire;
 namespace Marekvs.Cluster.Gossip.Replication;
 
 /// <summary>
-/// Knows up to where every active node has applied everything. A counter slot that was reset may be forgotten then: its
-/// writer has seen the reset, and will not go on adding to what was reset.
+/// Computes the two timestamps that decide what may be purged: up to where the <i>active</i> members, which are
+/// connected, have applied everything, and up to where the <i>absent</i> ones can know writes.
 /// <code>
-/// T = min over active nodes m, over active origins o, of applied_m[o]
-/// an origin that is not active counts only until all active nodes agree on it
+/// T = min over active nodes m, over their origins o, of applied_m[o]
+/// a retired origin counts only until all active nodes agree on it, and that of an absent member not at all
 /// T is no later than the clock of any of them: stamps may be ahead of it, and lives are prolonged by it
+/// K = max over absent members of their last contact with any node
 /// </code>
-/// The writer may have added after <c>T</c> was reached elsewhere and before it saw the reset itself. Therefore a new
-/// <c>T</c> is believed only when this node has applied all that any node had applied when <c>T</c> was made.
-/// <para>
-/// A node that comes back, or is new, has not applied what the others forgot waiting for each other alone: then <c>T</c>
-/// begins anew. Until it is known who the others are, nothing is applied everywhere.
-/// </para>
+/// A writer may have added to a counter after <c>T</c> was reached elsewhere and before it saw the reset itself.
+/// Therefore a new <c>T</c> is believed only when this node has applied all that any node had applied when <c>T</c> was
+/// made.
 /// </summary>
-/// <remarks>What all nodes have applied begins anew when a node comes back, since that node has not applied what the
-/// others forgot without it.</remarks>
+/// <remarks><c>K</c> rises before <c>T</c> stops waiting for a member. When a member returns or is removed, <c>T</c>
+/// restarts from zero before <c>K</c> falls. Until the members are known, nothing may be purged.</remarks>
 internal sealed class StabilityTracker(IReplica replica, ExchangeFault fault = ExchangeFault.None)
 {
     private readonly Lock _lock = new();
     private readonly Dictionary<ushort, StatusMessage> _heard = [];
+    private readonly LastContacts _contacts = new(replica);
+    private HashSet<ushort> _members = [];
+    private HashSet<ushort> _removed = [];
     private HashSet<ushort> _active = [];
     private HashSet<ushort> _absent = [];
     private HashSet<Origin> _activeOrigins = [];
     private VersionVector? _awaited;
     private Stamp _candidate;
     private ulong _stable;
+    private ulong _absentKnow = Stamp.Latest.Value;
+    private volatile bool _isAlone;
     private bool _isNew;
     private bool _isTold;
 
     /// <summary>Up to here every active node has applied everything.</summary>
     public Stamp Stable => new(Volatile.Read(ref _stable));
 
-    /// <summary>Whether no other node counts.</summary>
-    public bool IsAlone { get; private set; }
+    /// <inheritdoc cref="ICluster.AbsentKnowThrough"/>
+    public Stamp AbsentKnowThrough => new(Volatile.Read(ref _absentKnow));
 
-    /// <summary>Sets who counts.</summary>
-    /// <param name="others">Every node that may hold data and was heard of lately.</param>
-    /// <param name="absent">Every other node that may come back with data: it was not heard of for long, or has
-    /// left.</param>
-    public void SetActive(IEnumerable<ushort> others, IEnumerable<ushort> absent)
+    /// <summary>Whether no other node is active.</summary>
+    public bool IsAlone => _isAlone;
+
+    /// <summary>Sets the other members.</summary>
+    /// <param name="members">Every node that may hold data, connected or not.</param>
+    /// <param name="active">Those that are waited for.</param>
+    /// <param name="removed">Nodes that an operator has removed, which peers may still list.</param>
+    public void SetMembers(IEnumerable<ushort> members, IEnumerable<ushort> active, IEnumerable<ushort> removed)
     {
         lock (_lock)
         {
-            HashSet<ushort> active = [.. others];
-            HashSet<ushort> away = [.. absent];
-            if (!active.SetEquals(_active) || !away.SetEquals(_absent))
-            {
-                if (!active.IsSubsetOf(_active) && fault != ExchangeFault.KeepStability)
-                {
-                    BeginAnew(active.Except(_active));
-                }
+            (_members, _removed, _isTold) = ([.. members], [.. removed], true);
+            Classify([.. active]);
+        }
+    }
 
-                (_active, _absent) = (active, away);
-                _isNew = true;
-            }
+    /// <summary>Notes that this node is connected to a member, or was until now.</summary>
+    public void NoteContact(ushort node)
+    {
+        lock (_lock)
+        {
+            _contacts.Note(node);
+        }
+    }
 
-            _isTold = true;
-            IsAlone = _active.Count == 0;
+    /// <summary>See <see cref="StatusMessage.Contacts"/>.</summary>
+    public VersionVector ReportContacts()
+    {
+        lock (_lock)
+        {
+            return _contacts.TableOf(_members);
         }
     }
 
@@ -73,6 +84,7 @@ internal sealed class StabilityTracker(IReplica replica, ExchangeFault fault = E
         lock (_lock)
         {
             _heard[status.Origin.Node] = status;
+            _contacts.Merge(status.Contacts);
             _isNew = true;
         }
     }
@@ -97,7 +109,9 @@ internal sealed class StabilityTracker(IReplica replica, ExchangeFault fault = E
                 return;
             }
 
+            Classify(_active);
             _isNew = false;
+            Volatile.Write(ref _absentKnow, LastContactWithAbsent().Value);
 
             VersionVector own = replica.Applied;
             List<VersionVector> vectors = [own, .. _active.Select(node => _heard[node].Applied)];
@@ -106,6 +120,7 @@ internal sealed class StabilityTracker(IReplica replica, ExchangeFault fault = E
             Stamp least = _active.Select(node => _heard[node].ExpiredThrough).Append(replica.ExpiredThrough).Min();
             var all = new VersionVector();
             vectors.ForEach(all.Join);
+            all.Forget(IsOfAbsent);
             foreach (Origin origin in all.Entries.Select(entry => entry.Key).Concat(writers.Where(writer => all[writer] == Stamp.Zero)))
             {
                 (Stamp low, Stamp high) = (Stamp.Latest, Stamp.Zero);
@@ -130,6 +145,44 @@ internal sealed class StabilityTracker(IReplica replica, ExchangeFault fault = E
         }
     }
 
+    /// <summary>Divides the members into active and absent ones. A member that only a peer knows is absent.</summary>
+    private void Classify(HashSet<ushort> active)
+    {
+        IEnumerable<ushort> reported = active.Intersect(_active).Where(_heard.ContainsKey)
+            .SelectMany(node => _heard[node].Contacts.Entries).Select(static entry => entry.Key.Node);
+        HashSet<ushort> absent = [.. reported.Except(_removed).Concat(_members).Except(active)];
+        absent.Remove(replica.Origin.Node);
+        if (!active.SetEquals(_active) || !absent.SetEquals(_absent))
+        {
+            _isAlone &= active.Count == 0;
+            if ((!active.IsSubsetOf(_active) || !_absent.IsSubsetOf(absent)) && fault != ExchangeFault.KeepStability)
+            {
+                BeginAnew(active.Except(_active));
+            }
+
+            // A removed member cannot report what it has passed on to those that are still absent.
+            foreach (ushort gone in _active.Concat(_absent).Except(active).Except(absent))
+            {
+                foreach (ushort node in absent)
+                {
+                    _contacts.Raise(node, _contacts.Of(gone));
+                }
+            }
+
+            (_active, _absent, _isNew) = (active, absent, true);
+        }
+
+        // It falls only when all active nodes have reported their contacts.
+        Stamp known = Stamp.Max(LastContactWithAbsent(), active.Count == 0 ? Stamp.Zero : AbsentKnowThrough);
+        Volatile.Write(ref _absentKnow, known.Value);
+        _isAlone = active.Count == 0;
+    }
+
+    private Stamp LastContactWithAbsent() => _absent.Select(_contacts.Of).DefaultIfEmpty().Max();
+
+    /// <summary>Such a write concerns only what its writer knows, and nothing of that is purged.</summary>
+    private bool IsOfAbsent(Dot dot) => _absent.Contains(dot.Origin.Node);
+
     /// <summary>Nothing is known to be applied everywhere until nodes that were not counted have reported.</summary>
     private void BeginAnew(IEnumerable<ushort> returned)
     {
@@ -147,7 +200,7 @@ internal sealed class StabilityTracker(IReplica replica, ExchangeFault fault = E
     {
         // What nobody has any more, its holder having lost its disk, is not waited for.
         if (_awaited is not null && _awaited.Entries.All(awaited =>
-            own.Covers(new Dot(awaited.Value, awaited.Key)) ||
+            own.Covers(new Dot(awaited.Value, awaited.Key)) || _absent.Contains(awaited.Key.Node) ||
             own[awaited.Key] == vectors.Max(vector => vector[awaited.Key])))
         {
             Volatile.Write(ref _stable, Math.Max(_stable, _candidate.Value));

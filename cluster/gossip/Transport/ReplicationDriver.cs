@@ -222,6 +222,9 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
     /// <summary>Up to where every active node that holds a partition has applied everything.</summary>
     public Stamp StableThrough(ushort partition, Stamp now) => _replicator.StableThrough(partition, now);
 
+    /// <inheritdoc cref="ICluster.AbsentKnowThrough"/>
+    public Stamp AbsentKnowThrough => _replicator.Stability.AbsentKnowThrough;
+
     /// <inheritdoc cref="ICluster.ReceivedThrough"/>
     public long ReceivedThrough(VersionVector applied) => _replicator.Progress.ReceivedThrough(applied);
 

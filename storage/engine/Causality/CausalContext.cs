@@ -257,7 +257,11 @@ internal sealed class CausalContext
         Faults.HasFlag(ReplicationFault.DropRetired) || Cluster.IsActive(partition, origin);
 
     /// <summary>Whether some node may have writes that <see cref="StableIn"/> does not wait for.</summary>
-    public bool IsAnyNodeAway => !Applied.Base.Entries.All(entry => IsActive(JournalEntry.EveryPartition, entry.Key));
+    public bool IsAnyNodeAway => AbsentKnowThrough != Stamp.Zero ||
+        !Applied.Base.Entries.All(entry => IsActive(JournalEntry.EveryPartition, entry.Key));
+
+    /// <inheritdoc cref="Abstractions.Cluster.ICluster.AbsentKnowThrough"/>
+    public Stamp AbsentKnowThrough => IsReplaying ? Stamp.Latest : Cluster.AbsentKnowThrough();
 
     /// <summary>Up to where every active replica of a partition has applied everything.</summary>
     public Stamp StableIn(ushort partition)
@@ -318,7 +322,8 @@ internal sealed class CausalContext
     /// </summary>
     public bool HasMaster { get; set; }
 
-    /// <summary>A deadline up to here is final: unix milliseconds.</summary>
+    /// <summary>Every connected member has passed this time, and its writes up to then are here: unix milliseconds.
+    /// Absent members are not waited for; see <see cref="PurgeRule.MayPurge(Stamp, long)"/>.</summary>
     public long ReapedThrough => HasMaster ? 0 : Math.Min(
         Times.Read().Passed - Cluster.ClocksBehind(),
         StableIn(JournalEntry.EveryPartition).UnixMilliseconds);

@@ -14,6 +14,7 @@ public sealed class ClusterKnowledge
     public static ClusterKnowledge Alone => new()
     {
         StableThrough = static (_, now) => now,
+        AbsentKnowThrough = static () => Stamp.Zero,
         IsActive = static (_, _) => true,
         IsSeenElsewhere = static (_, _) => false,
         IsAlone = true,
@@ -22,6 +23,9 @@ public sealed class ClusterKnowledge
 
     /// <summary>What is applied everywhere, in a partition or, for a number beyond the last, in all.</summary>
     public Func<ushort, Stamp, Stamp> StableThrough { get; set; } = static (_, _) => Stamp.Zero;
+
+    /// <inheritdoc cref="ICluster.AbsentKnowThrough"/>
+    public Func<Stamp> AbsentKnowThrough { get; set; } = static () => Stamp.Latest;
 
     /// <summary>Whether an origin writes among the active replicas of a partition or, for a number beyond the last, of
     /// all.
@@ -100,6 +104,7 @@ public sealed class ClusterKnowledge
         HasAnswered = true;
         IsActive = cluster.IsActive;
         StableThrough = cluster.StableThrough;
+        AbsentKnowThrough = () => cluster.AbsentKnowThrough;
         ReceivedThrough = cluster.ReceivedThrough;
         ClocksBehind = () => cluster.ClocksBehind;
         IsServing = () => cluster.Refusal is null;

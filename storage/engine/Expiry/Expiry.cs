@@ -31,7 +31,7 @@ internal sealed class Expiry(CausalContext context, ChangeCommit changes)
             return TryReapElements(call, entry, now);
         }
 
-        if (!entry.IsExpired(context.ReapedThroughOf(entry)))
+        if (!entry.IsExpired(context.ReapedThroughOf(entry)) || !context.PurgeRule.MayPurge(Stamp.Zero, entry.Deadline))
         {
             // Hidden already; it goes when no node can have prolonged its life unheard.
             return true;

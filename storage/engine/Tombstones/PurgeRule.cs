@@ -13,6 +13,14 @@ namespace Marekvs.Storage.Engine;
 /// </summary>
 internal sealed class PurgeRule(CausalContext context)
 {
+    /// <summary>Whether something that has ended may be purged: every connected member has passed its end, and no
+    /// absent member can know it.</summary>
+    /// <param name="since">The timestamp of its first write.</param>
+    /// <param name="end">Unix milliseconds.</param>
+    /// <remarks>The absent members are checked twice, since one may leave or return between the two reads.</remarks>
+    public bool MayPurge(Stamp since, long end) =>
+        IsUnknownToAbsent(since) && end <= context.ReapedThrough && IsUnknownToAbsent(since);
+
     /// <summary>Takes the tombstones that may be purged out of a record.</summary>
     public void Prune(Cell cell, ushort partition)
     {
@@ -69,6 +77,9 @@ internal sealed class PurgeRule(CausalContext context)
             stamp.UnixMilliseconds > context.ReapedThrough;
         return !isOpen && IsDue(partition, row.Key.Origin, stamp);
     }
+
+    private bool IsUnknownToAbsent(Stamp since) =>
+        context.AbsentKnowThrough is var known && (known == Stamp.Zero || since > known);
 
     private bool IsDue(ushort partition, Origin origin, Stamp stamp) =>
         !context.Presence.IsWhole(partition) ||

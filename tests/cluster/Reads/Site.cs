@@ -51,6 +51,7 @@ internal sealed class Site : IAsyncDisposable
         Conversations = new Conversations(outbox, Keeper, replicator, replicator.Barrier, Reads);
         Runner.Cluster.Leases = Reads.Table;
         Runner.Cluster.StableThrough = replicator.StableThrough;
+        Runner.Cluster.AbsentKnowThrough = () => replicator.Stability.AbsentKnowThrough;
         Runner.Cluster.IsActive = replicator.IsActive;
     }
 

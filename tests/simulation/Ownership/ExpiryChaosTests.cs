@@ -69,7 +69,7 @@ public sealed class ExpiryChaosTests
                 SentWholeBytes = seed % 23 < 8 ? 0 : MovingOptions.Hasty().SentWholeBytes,
                 RetainBytes = seed % 4 == 0 ? 0 : 1L << 30,
                 CheckpointMilliseconds = seed % 7 < 3 ? 700 : 5000,
-                Replication = MovingOptions.Hasty().Replication with { EvictMilliseconds = seed % 11 < 3 ? 2000 : 600_000 },
+                Replication = MovingOptions.Hasty().Replication with { AbsentAfterMilliseconds = seed % 11 < 3 ? 2000 : 600_000 },
             };
             _cluster = new MovingCluster(options, replicas: _isSharded ? 2 : 3, seed);
             _single.Form(1, keepAll: true);

@@ -8,7 +8,7 @@ namespace Marekvs.Simulation.Tests.Scenarios;
 [TestClass]
 public sealed class EvictionTests
 {
-    private const long EvictMilliseconds = 1500;
+    private const long AbsentAfterMilliseconds = 1500;
     private const int Histories = 8;
 
     /// <summary>Both delete what the other has, and go on adding.</summary>
@@ -30,7 +30,7 @@ public sealed class EvictionTests
             cluster.Cut(cluster.A);
             cluster.WaitUntil(() => HaveGivenUp(cluster, cluster.A), "each side gives the other up");
             Write(cluster, workload, random, commands: 150);
-            cluster.Wait(2 * EvictMilliseconds);
+            cluster.Wait(2 * AbsentAfterMilliseconds);
             cluster.Meet();
             cluster.Agree();
             string? fault = cluster.Nodes.SelectMany(node => workload.Families
@@ -51,7 +51,7 @@ public sealed class EvictionTests
         Delivery delivery, ReplicationFault fault = ReplicationFault.None, ExchangeFault exchangeFault = ExchangeFault.None)
     {
         // What is forgotten too early is to be gone before anything is compared.
-        ReplicationOptions replication = new() { EvictMilliseconds = EvictMilliseconds, CompareMilliseconds = 4000 };
+        ReplicationOptions replication = new() { AbsentAfterMilliseconds = AbsentAfterMilliseconds, CompareMilliseconds = 4000 };
         using var cluster = new ScenarioCluster(
             delivery,
             options => options with { Replication = replication, Faults = fault, ExchangeFault = exchangeFault });
@@ -60,7 +60,7 @@ public sealed class EvictionTests
         cluster.Cut(cluster.C);
         cluster.WaitUntil(() => HaveGivenUp(cluster, cluster.C), "each side gives the other up");
         cluster.Run(cluster.A, "DEL k", "DEL j", "INCR j", "HDEL h c");
-        cluster.Wait(2 * EvictMilliseconds);
+        cluster.Wait(2 * AbsentAfterMilliseconds);
         cluster.Run(cluster.C, "2*INCR k", "4*INCR j", "3*HINCRBY h c 1");
         cluster.Meet();
         cluster.Agree();
@@ -71,7 +71,7 @@ public sealed class EvictionTests
     }
 
     private static SimulationOptions Impatient(SimulationOptions options) =>
-        options with { Replication = new ReplicationOptions { EvictMilliseconds = EvictMilliseconds } };
+        options with { Replication = new ReplicationOptions { AbsentAfterMilliseconds = AbsentAfterMilliseconds } };
 
     /// <summary>Whether a node that is cut off, and all others, no longer wait for each other.</summary>
     private static bool HaveGivenUp(ScenarioCluster cluster, SimulatedNode lonely) =>

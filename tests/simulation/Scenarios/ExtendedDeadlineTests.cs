@@ -79,7 +79,7 @@ public sealed class ExtendedDeadlineTests
     [TestMethod]
     public void Minority_ThatHasStoppedWaitingForItsPeers_LeavesExpiryToTheMajority()
     {
-        using var cluster = new ScenarioCluster(Delivery.Stream, options => options with { Replication = new() { EvictMilliseconds = 1500 } });
+        using var cluster = new ScenarioCluster(Delivery.Stream, options => options with { Replication = new() { AbsentAfterMilliseconds = 1500 } });
         cluster.Run(cluster.A, "SET ends v PX 3000");
         Separate(cluster, cluster.B, goesDown: false);
         cluster.WaitUntil(() => cluster.A.Keyspace.Statistics.ExpiredKeys == 1, "the majority removes the key that was not extended");

@@ -8,7 +8,7 @@ namespace Marekvs.Simulation.Tests.Scenarios;
 [TestClass]
 public sealed class RestartTests
 {
-    private const long EvictMilliseconds = 1500;
+    private const long AbsentAfterMilliseconds = 1500;
 
     [TestMethod]
     [DataRow(Delivery.Stream)]
@@ -23,18 +23,18 @@ public sealed class RestartTests
     [DataRow(Delivery.Exchange)]
     [DataRow(Delivery.Unreliable)]
     public void Counter_ResetByANodeThatWaitedInVain_KeepsOnlyWhatWasAddedMeanwhile(Delivery delivery) =>
-        ResetAndStartAlone(delivery, ExchangeFault.None, EvictMilliseconds);
+        ResetAndStartAlone(delivery, ExchangeFault.None, AbsentAfterMilliseconds);
 
     [TestMethod]
     [DataRow(Delivery.Stream, 600_000)]
     [DataRow(Delivery.Exchange, 600_000)]
     [DataRow(Delivery.Unreliable, 600_000)]
-    [DataRow(Delivery.Stream, EvictMilliseconds)]
-    [DataRow(Delivery.Exchange, EvictMilliseconds)]
-    [DataRow(Delivery.Unreliable, EvictMilliseconds)]
-    public void FlushAll_OfANodeThatStartsAgainAlone_EndsOlderCounters(Delivery delivery, long evictMilliseconds)
+    [DataRow(Delivery.Stream, AbsentAfterMilliseconds)]
+    [DataRow(Delivery.Exchange, AbsentAfterMilliseconds)]
+    [DataRow(Delivery.Unreliable, AbsentAfterMilliseconds)]
+    public void FlushAll_OfANodeThatStartsAgainAlone_EndsOlderCounters(Delivery delivery, long absentAfterMilliseconds)
     {
-        using ScenarioCluster cluster = Patient(delivery, ExchangeFault.None, evictMilliseconds);
+        using ScenarioCluster cluster = Patient(delivery, ExchangeFault.None, absentAfterMilliseconds);
         cluster.Run(cluster.C, "5*INCR k", "5*HINCRBY h c 1");
         cluster.Agree();
         cluster.Part();
@@ -54,7 +54,7 @@ public sealed class RestartTests
     [DataRow(Delivery.Unreliable)]
     public void Acknowledgement_OfANodeThatStartsAgainAlone_HoldsAgainstAClaim(Delivery delivery)
     {
-        using ScenarioCluster cluster = Patient(delivery, ExchangeFault.None, evictMilliseconds: 600_000);
+        using ScenarioCluster cluster = Patient(delivery, ExchangeFault.None, absentAfterMilliseconds: 600_000);
         cluster.Run(cluster.A, "XADD s 1-1 f a", "XGROUP CREATE s g 0", "XREADGROUP GROUP g c1 STREAMS s >");
         cluster.Agree();
         cluster.Part();
@@ -68,9 +68,9 @@ public sealed class RestartTests
     }
 
     /// <summary>A resets counters that C goes on adding to, and starts again while it sees nobody.</summary>
-    internal static void ResetAndStartAlone(Delivery delivery, ExchangeFault fault, long evictMilliseconds = 600_000)
+    internal static void ResetAndStartAlone(Delivery delivery, ExchangeFault fault, long absentAfterMilliseconds = 600_000)
     {
-        using ScenarioCluster cluster = Patient(delivery, fault, evictMilliseconds);
+        using ScenarioCluster cluster = Patient(delivery, fault, absentAfterMilliseconds);
         cluster.Run(cluster.C, "5*INCR k", "3*INCR j", "5*HINCRBY h c 1");
         cluster.Agree();
         cluster.Part();
@@ -86,11 +86,11 @@ public sealed class RestartTests
     }
 
     /// <summary>Nothing is compared for a while: what is forgotten too early is to be gone by then.</summary>
-    private static ScenarioCluster Patient(Delivery delivery, ExchangeFault fault, long evictMilliseconds) => new(
+    private static ScenarioCluster Patient(Delivery delivery, ExchangeFault fault, long absentAfterMilliseconds) => new(
         delivery,
         options => options with
         {
-            Replication = new ReplicationOptions { EvictMilliseconds = evictMilliseconds, CompareMilliseconds = 4000 },
+            Replication = new ReplicationOptions { AbsentAfterMilliseconds = absentAfterMilliseconds, CompareMilliseconds = 4000 },
             ExchangeFault = fault,
         });
 
@@ -107,6 +107,6 @@ public sealed class RestartTests
 
         cluster.Wait(100);
         cluster.Start(node);
-        cluster.Wait(3 * EvictMilliseconds);
+        cluster.Wait(3 * AbsentAfterMilliseconds);
     }
 }

@@ -1,0 +1,51 @@
+using Marekvs.Abstractions.Cluster;
+using Marekvs.Abstractions.Crdt;
+
+namespace Marekvs.Cluster.Gossip.Replication;
+
+/// <summary>
+/// For each member, the latest hybrid clock that any node had while it was connected to that member. A write reaches an
+/// absent member only over such a connection, and its sender's clock has observed it. So the latest contact with any
+/// absent member bounds what all of them can know, even if they pass writes on to each other.
+/// </summary>
+/// <remarks>Statuses carry the table, and tables merge by maximum. Not thread-safe.</remarks>
+internal sealed class LastContacts(IReplica replica)
+{
+    private readonly Dictionary<ushort, Stamp> _stamps = [];
+
+    // An earlier run may have been connected until now. A crash may also have lost timestamps of faster clocks.
+    private readonly Stamp _unknown = Stamp.Max(
+        replica.History.Clock.Last,
+        replica.Start == ReplicaStart.Unclean
+            ? replica.LatestAcceptable
+            : Stamp.Min(replica.ExpiredThrough, replica.LatestAcceptable));
+
+    public Stamp Of(ushort node) => _stamps.GetValueOrDefault(node, _unknown);
+
+    /// <summary>Notes that this node is connected to a member, or was until now.</summary>
+    public void Note(ushort node) => Raise(node, replica.History.Clock.Last);
+
+    public void Raise(ushort node, Stamp stamp) => _stamps[node] = Stamp.Max(Of(node), stamp);
+
+    /// <summary>Merges a peer's table. A wrong clock counts only as far as this node accepts writes.</summary>
+    public void Merge(VersionVector table)
+    {
+        Stamp latest = replica.LatestAcceptable;
+        foreach ((Origin member, Stamp stamp) in table.Entries)
+        {
+            Raise(member.Node, Stamp.Min(stamp, latest));
+        }
+    }
+
+    /// <summary>Encodes the entries of some members as a vector, with incarnation 0.</summary>
+    public VersionVector TableOf(IEnumerable<ushort> members)
+    {
+        var table = new VersionVector();
+        foreach (ushort node in members)
+        {
+            table.Raise(new Origin(node, 0), Of(node));
+        }
+
+        return table;
+    }
+}
