@@ -402,10 +402,19 @@ public sealed class Cell
     /// <param name="stableThrough">Everything up to here is applied on every active replica.</param>
     /// <param name="isActive">Whether an origin writes among the active replicas; null when all do. The reset slot of
     /// one that was cut off stays until it is back: it may still be adding to what was reset.</param>
-    public void Prune(Func<Dot, bool> isCovered, Stamp stableThrough, Func<Origin, bool>? isActive = null)
+    public void Prune(Func<Dot, bool> isCovered, Stamp stableThrough, Func<Origin, bool>? isActive = null) =>
+        Prune(isCovered, stableThrough, isActive, absentKnowThrough: Stamp.Zero);
+
+    /// <summary>The same while replicas may be absent: resets and final removals of what they can know stay.</summary>
+    /// <param name="isCovered">Whether the local applied vector covers a dot.</param>
+    /// <param name="stableThrough">Everything up to here is applied on every active replica.</param>
+    /// <param name="isActive">Whether an origin writes among the active replicas; null when all do.</param>
+    /// <param name="absentKnowThrough">Absent replicas know no later write; zero if there are none.</param>
+    public void Prune(
+        Func<Dot, bool> isCovered, Stamp stableThrough, Func<Origin, bool>? isActive, Stamp absentKnowThrough)
     {
         ArgumentNullException.ThrowIfNull(isCovered);
-        KillFinal(stableThrough);
+        KillFinal(stableThrough, absentKnowThrough);
         _dots.RemoveAll(dot => dot.State is DotState.Dead or DotState.Added && isCovered(dot.Dot));
 
         // A dead register entry hides the implicit "no deadline" of a live dot, so it lives as long as that dot.
@@ -413,7 +422,8 @@ public sealed class Cell
             && isCovered(new Dot(entry.Stamp, entry.Origin)));
         if (Version <= stableThrough)
         {
-            _slots.RemoveAll(slot => !slot.IsPresent && (isActive is null || isActive(slot.Origin)));
+            _slots.RemoveAll(slot => !slot.IsPresent && (isActive is null || isActive(slot.Origin)) &&
+                (absentKnowThrough == Stamp.Zero || slot.Generation > absentKnowThrough));
         }
 
         if (_slots.Count == 0)
@@ -515,9 +525,10 @@ public sealed class Cell
 
     /// <summary>A final removal that every replica has seen, together with all it hides, is a removal like others.
     /// </summary>
-    private void KillFinal(Stamp stableThrough)
+    private void KillFinal(Stamp stableThrough, Stamp absentKnowThrough)
     {
-        if (HasFinal && _dots.TrueForAll(dot => dot.Stamp <= stableThrough))
+        if (HasFinal && _dots.TrueForAll(dot => dot.Stamp <= stableThrough &&
+            (dot.State != DotState.Final || absentKnowThrough == Stamp.Zero || dot.Inserted > absentKnowThrough)))
         {
             for (int i = 0; i < _dots.Count; i++)
             {

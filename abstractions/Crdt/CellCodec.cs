@@ -12,7 +12,7 @@ namespace Marekvs.Abstractions.Crdt;
 ///         | 0x02: version u64 | m varint | m x slot (see CounterSlot)
 ///         | 0x04: k varint | k x { origin u32 | stamp u64 | deadline i64 }
 /// state + 0x80: Added has a Patch in the place of its payload, a live dot the revisions of a PatchedValue behind it
-/// state + 0x40: inserted follows the state of a live dot
+/// state + 0x40: inserted follows the state of a live dot or a final removal
 /// inserted: zigzag varint of (CellDot.Inserted - stamp), not 0
 /// </code>
 /// A delta has the same form as a state.
@@ -254,6 +254,8 @@ public static class CellCodec
         return cell;
     }
 
+    private static bool MayHaveInserted(in CellDot dot) => dot.IsLive || dot.State == DotState.Final;
+
     private static bool Differs(Stamp inserted, Stamp written) => inserted != Stamp.Zero && inserted != written;
 
     private static void WriteInserted(RecordWriter writer, Stamp inserted, Stamp written)
@@ -319,7 +321,7 @@ public static class CellCodec
     {
         writer.WriteUInt32(dot.Origin.Value);
         writer.WriteUInt64(dot.Stamp.Value);
-        bool hasInserted = dot.IsLive && Differs(dot.Inserted, dot.Stamp);
+        bool hasInserted = MayHaveInserted(dot) && Differs(dot.Inserted, dot.Stamp);
         writer.WriteByte((byte)((byte)dot.State | (dot.HasPatches ? PatchesFlag : 0) | (hasInserted ? InsertedState : 0)));
         if (hasInserted)
         {
@@ -351,7 +353,7 @@ public static class CellCodec
         {
             Inserted = hasInserted ? ReadInserted(ref reader, stamp) : default,
         };
-        if (dot.State > DotState.Added || (hasPatches && !dot.HasPayload) || (hasInserted && !dot.IsLive))
+        if (dot.State > DotState.Added || (hasPatches && !dot.HasPayload) || (hasInserted && !MayHaveInserted(dot)))
         {
             throw new RecordFormatException("unknown dot state");
         }

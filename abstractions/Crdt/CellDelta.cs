@@ -60,7 +60,7 @@ public static class CellDelta
     public static void SetInserted(Cell delta, Stamp inserted)
     {
         ArgumentNullException.ThrowIfNull(delta);
-        if (delta.DotList.FindIndex(static dot => dot.IsLive) is int own and >= 0)
+        if (delta.DotList.FindIndex(static dot => dot.IsLive || dot.State == DotState.Final) is int own and >= 0)
         {
             delta.DotList[own] = delta.DotList[own] with { Inserted = inserted };
         }

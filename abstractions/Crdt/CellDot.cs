@@ -27,6 +27,8 @@ public readonly record struct CellDot(Origin Origin, Stamp Stamp, DotState State
 
     /// <summary>When the element was inserted, if its kind keeps insertion order; zero stands for <see cref="Stamp"/>. Like the
     /// payload it is chosen once, by the writer.</summary>
+    /// <remarks>In a final removal it is the earliest write that a node must know to write the element, or zero.
+    /// </remarks>
     public Stamp Inserted { get; init; }
 
     /// <summary>Whether the dot is patched, or a patch.</summary>

@@ -133,7 +133,17 @@ public readonly ref struct Key
     /// <param name="kind">Its record kind, without counters.</param>
     /// <param name="element">Its name.</param>
     /// <returns>True when it existed.</returns>
+    /// <remarks>The tombstone is retained for as long as any member is absent.</remarks>
     public bool RemoveFinally(RecordKind kind, ReadOnlySpan<byte> element) => _call.RemoveFinally(this, kind, element);
+
+    /// <summary>The same for an element that a node can write only if it knows a certain write. The tombstone is not
+    /// retained for members that have been absent since before that write.</summary>
+    /// <param name="kind">Its record kind, without counters.</param>
+    /// <param name="element">Its name.</param>
+    /// <param name="since">The timestamp of that write, or an earlier one.</param>
+    /// <returns>True when it existed.</returns>
+    public bool RemoveFinally(RecordKind kind, ReadOnlySpan<byte> element, Stamp since) =>
+        _call.RemoveFinally(this, kind, element, since);
 
     /// <summary>Removes the element a walk stands on; the walk can go on behind it.</summary>
     /// <param name="kind">Its record kind.</param>

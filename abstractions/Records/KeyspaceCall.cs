@@ -39,6 +39,9 @@ public abstract class KeyspaceCall
     /// <summary>Whether no other node writes: what has to be unique needs no node in it.</summary>
     public abstract bool IsAlone { get; }
 
+    /// <summary>Whether a member of the cluster is down or cut off, so that tombstones are retained for it.</summary>
+    public virtual bool IsAnyMemberAbsent => false;
+
     /// <summary>Up to when everything that the connected nodes wrote is here, in unix milliseconds;
     /// <see cref="long.MaxValue"/> where readers do not wait for that.</summary>
     public abstract long ArrivedThrough { get; }
@@ -261,11 +264,19 @@ public abstract class KeyspaceCall
     /// <param name="element">The element's name.</param>
     public abstract bool Remove(Key key, RecordKind kind, ReadOnlySpan<byte> element);
 
-    /// <summary>See <see cref="Key.RemoveFinally"/>.</summary>
+    /// <summary>See <see cref="Key.RemoveFinally(RecordKind, ReadOnlySpan{byte})"/>.</summary>
     /// <param name="key">The key.</param>
     /// <param name="kind">The record kind.</param>
     /// <param name="element">The element.</param>
     public abstract bool RemoveFinally(Key key, RecordKind kind, ReadOnlySpan<byte> element);
+
+    /// <summary>See <see cref="Key.RemoveFinally(RecordKind, ReadOnlySpan{byte}, Stamp)"/>.</summary>
+    /// <param name="key">The key.</param>
+    /// <param name="kind">The record kind.</param>
+    /// <param name="element">The element.</param>
+    /// <param name="since">The write that a node must know to write the element.</param>
+    public virtual bool RemoveFinally(Key key, RecordKind kind, ReadOnlySpan<byte> element, Stamp since) =>
+        RemoveFinally(key, kind, element);
 
     /// <summary>See <see cref="Key.RemoveAt"/>.</summary>
     /// <param name="key">The key.</param>

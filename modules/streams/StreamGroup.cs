@@ -215,8 +215,9 @@ internal sealed class StreamGroup
             return;
         }
 
-        // A claim elsewhere that has not heard of it comes too late.
-        key.RemoveFinally(StreamRecords.Pending, name);
+        // A claim elsewhere that has not heard of it comes too late. The entry may be on disk, and is read only if
+        // that can end the wait for an absent member.
+        key.RemoveFinally(StreamRecords.Pending, name, call.IsAnyMemberAbsent ? AddedAt(key, name) : Stamp.Zero);
         if (!call.IsAlone)
         {
             Vouch(key, StreamRecords.PendingOrigin(name), call.Origin);
@@ -253,6 +254,22 @@ internal sealed class StreamGroup
         }
 
         return count;
+    }
+
+    /// <summary>When the entry of a pending record was added. For a deleted entry, its ID has to tell.</summary>
+    private static Stamp AddedAt(Key key, byte[] pending)
+    {
+        StreamId id = StreamRecords.PendingId(pending);
+        Span<byte> name = stackalloc byte[StreamRecords.EntryNameBytes];
+        StreamRecords.EntryName(name, StreamRecords.PendingOrigin(pending), id);
+        if (key.TryGet(StreamRecords.Entry, name, out ElementValue entry))
+        {
+            return entry.Dot.Stamp;
+        }
+
+        return id.Milliseconds <= (ulong)key.Dot.Stamp.UnixMilliseconds
+            ? Stamp.FromUnixMilliseconds((long)id.Milliseconds)
+            : Stamp.Zero;
     }
 
     /// <summary>Whether an entry is pending that the group has not reached, as after XGROUP SETID or XCLAIM with FORCE. A claim that

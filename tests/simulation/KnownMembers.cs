@@ -15,6 +15,9 @@ internal sealed class KnownMembers(ushort self)
     /// <summary>Those that it remembers and has not heard of since.</summary>
     public ushort[] Unmet => [.. _writtenDown.Except(_met).Except(_left)];
 
+    /// <summary>Those that have left for good, and were removed.</summary>
+    public ushort[] Removed => [.. _left];
+
     /// <summary>The node starts.</summary>
     public void Begin()
     {

@@ -93,10 +93,6 @@ internal sealed class Oracle
     /// group that is made again delivers again.</summary>
     public bool HasFlushed => _operations.Exists(o => o.Kind == OperationKind.Flush);
 
-    /// <summary>Whether nodes stopped waiting for one that came back later: what it took to remove what that one wrote
-    /// unheard is forgotten by then.</summary>
-    public bool HasGivenUp { get; set; }
-
     /// <summary>Whether clients used a node that had gone back in time, while nobody else was there. What it wrote then, it
     /// wrote on what had been removed since.</summary>
     public bool HasGoneBack { get; set; }

@@ -25,7 +25,7 @@ internal sealed class SimulatedCluster : IDisposable
     public SimulatedCluster(SimulationOptions options, Random random)
     {
         (_options, _random) = (options, random);
-        Trace($"{options.Nodes} nodes, given up after {options.Replication.AbsentAfterMilliseconds} ms, journal kept: {options.RetainBytes > 0}");
+        Trace($"{options.Nodes} nodes, absent after {options.Replication.AbsentAfterMilliseconds} ms, journal kept: {options.RetainBytes > 0}");
         Network = new SimulatedNetwork(random) { Silence = options.SilenceMilliseconds };
         for (int i = 0; i < options.Nodes; i++)
         {
@@ -45,9 +45,6 @@ internal sealed class SimulatedCluster : IDisposable
     public IEnumerable<SimulatedNode> Up => Nodes.Where(node => node.IsUp);
 
     public long Now { get; private set; } = StartMilliseconds;
-
-    /// <summary>Whether a node was away for so long that others no longer waited for it.</summary>
-    public bool HasGivenUp { get; private set; }
 
     /// <summary>Whether clients used a node that had lost something, or had an old disk, before it could ask anybody.</summary>
     public bool HasGoneBack { get; private set; }
@@ -102,7 +99,6 @@ internal sealed class SimulatedCluster : IDisposable
             if (node.IsUp)
             {
                 node.Tick(Now);
-                HasGivenUp |= node.Replicator.Sessions.Any(session => Now - session.HeardAt >= _options.Replication.AbsentAfterMilliseconds);
                 Network.Collect(node, Now);
             }
         }

@@ -416,7 +416,7 @@ internal sealed class SimulatedNode : IDisposable
 
     /// <summary>What gossip has told.</summary>
     public ClusterView ViewOf(KnownMembers members) =>
-        ViewOf(members.Met.Where(node => node != Number)) with { Unmet = members.Unmet };
+        ViewOf(members.Met.Where(node => node != Number)) with { Unmet = members.Unmet, Removed = members.Removed };
 
     /// <summary>All nodes keep everything, and the others are active.</summary>
     public ClusterView ViewOf(IEnumerable<ushort> others)

@@ -172,7 +172,6 @@ internal sealed class Simulation : IDisposable
             return FindFault();
         }
 
-        _oracle.HasGivenUp = _cluster.HasGivenUp;
         _oracle.HasGoneBack = _cluster.HasGoneBack;
         foreach (SimulatedNode node in _cluster.Nodes)
         {

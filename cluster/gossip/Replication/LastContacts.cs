@@ -1,5 +1,6 @@
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Crdt;
+using Marekvs.Cluster.Gossip.Wire;
 
 namespace Marekvs.Cluster.Gossip.Replication;
 
@@ -8,7 +9,7 @@ namespace Marekvs.Cluster.Gossip.Replication;
 /// absent member only over such a connection, and its sender's clock has observed it. So the latest contact with any
 /// absent member bounds what all of them can know, even if they pass writes on to each other.
 /// </summary>
-/// <remarks>Statuses carry the table, and tables merge by maximum. Not thread-safe.</remarks>
+/// <remarks>Statuses report the timestamps, which merge by maximum. Not thread-safe.</remarks>
 internal sealed class LastContacts(IReplica replica)
 {
     private readonly Dictionary<ushort, Stamp> _stamps = [];
@@ -27,25 +28,18 @@ internal sealed class LastContacts(IReplica replica)
 
     public void Raise(ushort node, Stamp stamp) => _stamps[node] = Stamp.Max(Of(node), stamp);
 
-    /// <summary>Merges a peer's table. A wrong clock counts only as far as this node accepts writes.</summary>
-    public void Merge(VersionVector table)
+    /// <summary>Merges a peer's report. A wrong clock counts only as far as this node accepts writes.</summary>
+    /// <param name="report">The report.</param>
+    /// <param name="members">The members that this node knows.</param>
+    public void Merge(ContactReport report, IEnumerable<ushort> members)
     {
         Stamp latest = replica.LatestAcceptable;
-        foreach ((Origin member, Stamp stamp) in table.Entries)
+        foreach (ushort node in members.Concat(report.Disconnected))
         {
-            Raise(member.Node, Stamp.Min(stamp, latest));
+            Raise(node, Stamp.Min(report.Of(node), latest));
         }
     }
 
-    /// <summary>Encodes the entries of some members as a vector, with incarnation 0.</summary>
-    public VersionVector TableOf(IEnumerable<ushort> members)
-    {
-        var table = new VersionVector();
-        foreach (ushort node in members)
-        {
-            table.Raise(new Origin(node, 0), Of(node));
-        }
-
-        return table;
-    }
+    public ContactReport Report(IEnumerable<ushort> disconnected) =>
+        new(replica.History.Clock.Last, disconnected.ToDictionary(static node => node, Of));
 }

@@ -288,12 +288,10 @@ internal sealed class Replicator(
 
             // Read before the vector, which then covers whatever has prolonged such a life.
             Stamp expired = replica.ExpiredThrough;
-            VersionVector applied = replica.Applied;
-            NoteContacts();
             _message.Clear();
-            new StatusMessage(replica.Origin, end, keeper.Version, applied)
+            new StatusMessage(replica.Origin, end, keeper.Version, replica.Applied)
             {
-                Contacts = Stability.ReportContacts(),
+                Contacts = Stability.ReportContacts(node => _sessions.GetValueOrDefault(node)?.IsConnected == true),
                 ExpiredThrough = expired,
                 SyncAsked = syncs.Asked,
                 SyncDone = syncDone,

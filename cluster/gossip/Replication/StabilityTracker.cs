@@ -69,12 +69,12 @@ internal sealed class StabilityTracker(IReplica replica, ExchangeFault fault = E
         }
     }
 
-    /// <summary>See <see cref="StatusMessage.Contacts"/>.</summary>
-    public VersionVector ReportContacts()
+    /// <summary>Reports the last contacts, for a status.</summary>
+    public ContactReport ReportContacts(Func<ushort, bool> isConnected)
     {
         lock (_lock)
         {
-            return _contacts.TableOf(_members);
+            return _contacts.Report(_active.Concat(_absent).Where(node => !isConnected(node)));
         }
     }
 
@@ -84,7 +84,7 @@ internal sealed class StabilityTracker(IReplica replica, ExchangeFault fault = E
         lock (_lock)
         {
             _heard[status.Origin.Node] = status;
-            _contacts.Merge(status.Contacts);
+            _contacts.Merge(status.Contacts, _active.Concat(_absent));
             _isNew = true;
         }
     }
@@ -149,7 +149,7 @@ internal sealed class StabilityTracker(IReplica replica, ExchangeFault fault = E
     private void Classify(HashSet<ushort> active)
     {
         IEnumerable<ushort> reported = active.Intersect(_active).Where(_heard.ContainsKey)
-            .SelectMany(node => _heard[node].Contacts.Entries).Select(static entry => entry.Key.Node);
+            .SelectMany(node => _heard[node].Contacts.Disconnected);
         HashSet<ushort> absent = [.. reported.Except(_removed).Concat(_members).Except(active)];
         absent.Remove(replica.Origin.Node);
         if (!active.SetEquals(_active) || !absent.SetEquals(_absent))

@@ -103,7 +103,7 @@ internal readonly record struct AcknowledgeMessage(JournalCursor Cursor, long Sy
 }
 
 /// <summary><c>kind u8 | origin u32 | journal 16 | incarnation u16 | end i64 | holding u32 | applied vector |
-/// expired through u64 | sync asked u64 | sync done u64 | has unmet members u8 | is full u8 | contacts vector</c></summary>
+/// expired through u64 | sync asked u64 | sync done u64 | has unmet members u8 | is full u8 | contacts</c></summary>
 /// <param name="Origin">Who writes.</param>
 /// <param name="End">Where its journal ends.</param>
 /// <param name="Holding">The version of what it holds (see HoldingMessage).</param>
@@ -125,8 +125,8 @@ internal readonly record struct StatusMessage(Origin Origin, JournalCursor End, 
     /// <summary>Whether its journal refuses writes, so that its peers' streams stall.</summary>
     public bool IsFull { get; init; }
 
-    /// <summary>Its other members, each with its last contact with any node (see LastContacts).</summary>
-    public VersionVector Contacts { get; init; } = new();
+    /// <summary>Bounds what absent members can know. It is read after <see cref="Applied"/>.</summary>
+    public ContactReport Contacts { get; init; } = ContactReport.Empty;
 
     public void Write(RecordWriter writer)
     {
@@ -140,7 +140,7 @@ internal readonly record struct StatusMessage(Origin Origin, JournalCursor End, 
         writer.WriteUInt64(SyncDone);
         writer.WriteByte(HasUnmetMembers ? (byte)1 : (byte)0);
         writer.WriteByte(IsFull ? (byte)1 : (byte)0);
-        Vectors.Write(writer, Contacts);
+        Contacts.Write(writer);
     }
 
     public static StatusMessage Read(ref RecordReader reader, ReadOnlySpan<byte> message) =>
@@ -151,7 +151,7 @@ internal readonly record struct StatusMessage(Origin Origin, JournalCursor End, 
             SyncDone = reader.ReadUInt64(),
             HasUnmetMembers = reader.ReadByte() == 1,
             IsFull = reader.ReadByte() == 1,
-            Contacts = Vectors.Read(ref reader, message),
+            Contacts = ContactReport.Read(ref reader),
         };
 }
 

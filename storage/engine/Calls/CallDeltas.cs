@@ -200,7 +200,8 @@ internal sealed class CallDeltas(CausalContext context, CallEffects effects)
 
     /// <summary>Removes an element together with what others write to it before they know. Where nobody else writes, that
     /// is a removal like others.</summary>
-    public RecordState RemoveFinally(KeyEntry entry, RecordKind kind, ReadOnlySpan<byte> element, in RecordState old)
+    public RecordState RemoveFinally(
+        KeyEntry entry, RecordKind kind, ReadOnlySpan<byte> element, in RecordState old, Stamp since)
     {
         if (context.Cluster.IsAlone)
         {
@@ -209,7 +210,11 @@ internal sealed class CallDeltas(CausalContext context, CallEffects effects)
 
         RenewStamp(old);
         _hasRemoved = true;
-        return Join(entry, kind, element, old, CellDelta.Put(old.ToCell(), Dot, default, DotState.Final));
+        Cell delta = CellDelta.Put(old.ToCell(), Dot, default, DotState.Final);
+
+        // The dot's own timestamp would be encoded as zero.
+        CellDelta.SetInserted(delta, Stamp.Min(since, new Stamp(Dot.Stamp.Value - 1)));
+        return Join(entry, kind, element, old, delta);
     }
 
     /// <summary>Writes what is to be joined into an element under the dot it has.</summary>
@@ -437,7 +442,7 @@ internal sealed class CallDeltas(CausalContext context, CallEffects effects)
     /// <summary>Whether a record lies in the fields, and what its removal says would be pruned at once.</summary>
     private bool LeavesNoTombstone(ushort partition, in RecordState old, Dot? deadline) =>
         (old.IsCounter
-            ? Stamp.Max(old.Stamp, Dot.Stamp) <= context.StableIn(partition) && context.IsActive(partition, old.Origin)
+            ? context.PurgeRule.IsDue(partition, old.Origin, old.Generation, Stamp.Max(old.Stamp, Dot.Stamp))
             : old.IsPlain && context.IsSettled(partition, old.Dot)) &&
         (deadline is not { } given || context.IsSettled(partition, given));
 

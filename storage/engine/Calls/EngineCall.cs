@@ -117,6 +117,8 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
 
     public override bool IsAlone => _context.Cluster.IsAlone;
 
+    public override bool IsAnyMemberAbsent => _context.AbsentKnowThrough != Stamp.Zero;
+
     public override long ArrivedThrough =>
         _context.ArrivedThrough is not long.MaxValue and long streamed ? Footprint.ArrivedThrough(streamed) : long.MaxValue;
 
@@ -791,10 +793,13 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
         SeenUnswept(key) is { } entry &&
         (IsSingle(kind) ? _values.Remove(entry, kind) : _elements.Remove(entry, kind, element));
 
-    public override bool RemoveFinally(Key key, RecordKind kind, ReadOnlySpan<byte> element)
+    public override bool RemoveFinally(Key key, RecordKind kind, ReadOnlySpan<byte> element) =>
+        RemoveFinally(key, kind, element, Stamp.Zero);
+
+    public override bool RemoveFinally(Key key, RecordKind kind, ReadOnlySpan<byte> element, Stamp since)
     {
         Invariant.That(!IsSingle(kind), "final removals are of elements");
-        return SeenUnswept(key) is { } entry && _elements.Remove(entry, kind, element, isFinal: true);
+        return SeenUnswept(key) is { } entry && _elements.Remove(entry, kind, element, finalSince: since);
     }
 
     [MethodImpl(MethodImplOptions.NoInlining)]

@@ -261,7 +261,9 @@ internal sealed class CausalContext
         !Applied.Base.Entries.All(entry => IsActive(JournalEntry.EveryPartition, entry.Key));
 
     /// <inheritdoc cref="Abstractions.Cluster.ICluster.AbsentKnowThrough"/>
-    public Stamp AbsentKnowThrough => IsReplaying ? Stamp.Latest : Cluster.AbsentKnowThrough();
+    public Stamp AbsentKnowThrough => IsReplaying ? Stamp.Latest
+        : (Faults & (ReplicationFault.DropRetired | ReplicationFault.ForgetResets)) != 0 ? Stamp.Zero
+        : Cluster.AbsentKnowThrough();
 
     /// <summary>Up to where every active replica of a partition has applied everything.</summary>
     public Stamp StableIn(ushort partition)
@@ -286,7 +288,7 @@ internal sealed class CausalContext
         // A flush may name partitions that are not held, whose own vectors do not advance.
         bool isApplied(ushort partition, Dot dot) =>
             IsApplied(partition != JournalEntry.EveryPartition && Presence.IsHeld(partition) ? partition : JournalEntry.EveryPartition, dot);
-        Clears.Forget(Presence.IsHeld, isApplied, StableIn(JournalEntry.EveryPartition), IsActive, _data.Unswept);
+        Clears.Forget(Presence.IsHeld, isApplied, PurgeRule.FlushesThrough, IsActive, _data.Unswept);
         foreach (ushort partition in Clears.Partitions)
         {
             lock (_data.ShardOf(partition).Lock)

@@ -128,7 +128,7 @@ internal sealed class ElementVerbs(EngineCall call, CallDeltas deltas, CallEffec
     }
 
     /// <returns>True when the element was seen.</returns>
-    public bool Remove(KeyEntry entry, RecordKind kind, ReadOnlySpan<byte> element, bool isFinal = false)
+    public bool Remove(KeyEntry entry, RecordKind kind, ReadOnlySpan<byte> element, Stamp? finalSince = null)
     {
         ReadOnlySpan<byte> suffix = Suffix(kind, element);
         RecordState old = Get(entry, suffix, out ElementTree.Position at);
@@ -142,7 +142,9 @@ internal sealed class ElementVerbs(EngineCall call, CallDeltas deltas, CallEffec
             suffix,
             at,
             old,
-            isFinal ? deltas.RemoveFinally(entry, kind, element, old) : deltas.Remove(entry, kind, element, old));
+            finalSince is { } since
+                ? deltas.RemoveFinally(entry, kind, element, old, since)
+                : deltas.Remove(entry, kind, element, old));
         if (!call.IsSeen(old))
         {
             return false;

@@ -277,7 +277,8 @@ internal sealed class ChunkJoins(
     }
 
     private bool IsKnown(PendingClear clear) =>
-        context.Clears.Has(clear) || clear.SaysNothing(context.IsApplied, context.StableIn(clear.Partition), context.IsActive);
+        context.Clears.Has(clear) ||
+        clear.SaysNothing(context.IsApplied, context.PurgeRule.FlushesThrough, context.IsActive);
 
     /// <summary>The locks are held, and a key that there is is in memory.</summary>
     /// <returns>False when the journal cannot take it.</returns>

@@ -3,16 +3,21 @@ using Marekvs.Abstractions.Crdt;
 namespace Marekvs.Storage.Engine;
 
 /// <summary>
-/// Decides whether the tombstone of a record may be purged, be it in memory or in the store.
+/// Decides what may be purged, be it in memory or in the store: <b>what every connected member has applied, and no
+/// absent member can know.</b> That holds for expired content, final removals, counter resets and flushes.
 /// <list type="bullet">
-/// <item>A removed dot goes once the applied vector covers it.</item>
-/// <item>A final removal goes once it is stable.</item>
-/// <item>A counter reset goes once it is stable and its origin is active: an absent one may add to the slot.</item>
+/// <item>A removed dot needs no other node: it goes once the applied vector covers it.</item>
+/// <item>A counter reset also waits while its origin writes to the partition without holding it.</item>
 /// <item>Outside the partitions that this node has whole, a tombstone goes once the owners have it.</item>
 /// </list>
 /// </summary>
 internal sealed class PurgeRule(CausalContext context)
 {
+    /// <summary>Flushes up to here may be purged. Each concerns all that an absent member knows.</summary>
+    public Stamp FlushesThrough => BoundsIn(JournalEntry.EveryPartition) is var (stable, known) && known == Stamp.Zero
+        ? stable
+        : Stamp.Zero;
+
     /// <summary>Whether something that has ended may be purged: every connected member has passed its end, and no
     /// absent member can know it.</summary>
     /// <param name="since">The timestamp of its first write.</param>
@@ -26,7 +31,8 @@ internal sealed class PurgeRule(CausalContext context)
     {
         bool isCovered(Dot dot) =>
             context.Faults.HasFlag(ReplicationFault.ForgetTombstones) || context.IsSettled(partition, dot);
-        cell.Prune(isCovered, context.StableIn(partition), origin => context.IsActive(partition, origin));
+        (Stamp stable, Stamp known) = BoundsIn(partition);
+        cell.Prune(isCovered, stable, origin => context.IsActive(partition, origin), known);
     }
 
     /// <summary>The same for a record of a key that may be a cached one.</summary>
@@ -47,8 +53,10 @@ internal sealed class PurgeRule(CausalContext context)
         }
         else
         {
-            cell.Prune(
-                _ => isKnown, context.StableIn(partition), origin => context.Cluster.IsActive(partition, origin));
+            // The owners retain it for absent members, once they have it.
+            (Stamp stable, Stamp known) = BoundsIn(partition);
+            known = isKnown ? Stamp.Zero : known;
+            cell.Prune(_ => isKnown, stable, origin => context.Cluster.IsActive(partition, origin), known);
         }
 
         if (isKnown)
@@ -66,8 +74,9 @@ internal sealed class PurgeRule(CausalContext context)
         }
     }
 
-    /// <summary>Whether the oldest row of a group is due.</summary>
-    public bool MayPurgeSome(TombstoneGroup group) => IsDue(group.Partition, group.Origin, group.Oldest);
+    /// <summary>Whether a group may have a row that is due.</summary>
+    public bool MayPurgeSome(TombstoneGroup group) => !context.Presence.IsWhole(group.Partition) ||
+        IsDue(group.Partition, group.Origin, group.LatestSince, group.Oldest);
 
     public bool MayPurge(TombstoneRow row)
     {
@@ -75,13 +84,31 @@ internal sealed class PurgeRule(CausalContext context)
         (ushort partition, Stamp stamp) = (row.Key.Partition, row.Stamp);
         bool isOpen = row.IsOfDoubt && context.Presence.IsWhole(partition) &&
             stamp.UnixMilliseconds > context.ReapedThrough;
-        return !isOpen && IsDue(partition, row.Key.Origin, stamp);
+        return !isOpen && (!context.Presence.IsWhole(partition) || IsDue(partition, row.Key.Origin, row.Since, stamp));
     }
 
-    private bool IsUnknownToAbsent(Stamp since) =>
-        context.AbsentKnowThrough is var known && (known == Stamp.Zero || since > known);
+    /// <summary>Whether a final removal or a counter reset may be purged.</summary>
+    /// <param name="partition">Its partition.</param>
+    /// <param name="origin">The origin of the counter slot; zero for a final removal.</param>
+    /// <param name="since">The first write that it concerns.</param>
+    /// <param name="stamp">Its own timestamp.</param>
+    public bool IsDue(ushort partition, Origin origin, Stamp since, Stamp stamp) =>
+        BoundsIn(partition) is var (stable, known) && stamp <= stable && IsUnknown(Stamp.Min(since, stable), known) &&
+        (origin == default || context.IsActive(partition, origin));
 
-    private bool IsDue(ushort partition, Origin origin, Stamp stamp) =>
-        !context.Presence.IsWhole(partition) ||
-        (stamp <= context.StableIn(partition) && (origin == default || context.IsActive(partition, origin)));
+    /// <summary>Whether a record has a final removal or a counter reset that stays for an absent member.</summary>
+    public bool IsRetained(Cell cell) =>
+        cell.Slots.Any(slot => !slot.IsPresent && !IsUnknownToAbsent(slot.Generation)) ||
+        cell.Dots.Any(dot => dot.State == DotState.Final && !IsUnknownToAbsent(dot.Inserted));
+
+    private static bool IsUnknown(Stamp since, Stamp known) => known == Stamp.Zero || since > known;
+
+    private bool IsUnknownToAbsent(Stamp since) => IsUnknown(since, context.AbsentKnowThrough);
+
+    /// <summary>Reads what is stable and what absent members can know, so that both hold together.</summary>
+    private (Stamp Stable, Stamp Known) BoundsIn(ushort partition)
+    {
+        Stamp before = context.AbsentKnowThrough;
+        return (context.StableIn(partition), Stamp.Max(before, context.AbsentKnowThrough));
+    }
 }

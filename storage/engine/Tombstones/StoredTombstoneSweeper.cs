@@ -59,7 +59,7 @@ internal sealed class StoredTombstoneSweeper(
         {
             lock (shard.Lock)
             {
-                data.StoredTombstones.Keep(row.Key, row.Stamp);
+                data.StoredTombstones.Keep(row);
                 return true;
             }
         }

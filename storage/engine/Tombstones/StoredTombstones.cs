@@ -18,6 +18,9 @@ internal sealed class StoredTombstones(KeyspaceData data)
     public IEnumerable<TombstoneGroup> Groups =>
         Volatile.Read(ref _groupCount) > 0 ? _groups.SelectMany(static groups => groups) : [];
 
+    /// <summary>See <see cref="TombstoneGroup.Count"/>. Needs no lock.</summary>
+    public long Count => Groups.Sum(static group => group.Count);
+
     public bool HasIn(ushort partition) => _groups[partition].Length > 0;
 
     /// <summary>Whether the records of a key may have tombstones that the table does not list.</summary>
@@ -66,27 +69,27 @@ internal sealed class StoredTombstones(KeyspaceData data)
     public void Add(TombstoneRow row, Stamp stamp)
     {
         data.TombstoneRows.Put(row);
-        Keep(row.Key, stamp);
+        Note(row.Key, row.Since, stamp);
     }
 
     /// <summary>Lists a record by its row alone, until a timestamp is stable.</summary>
-    public void Add(Tombstone record, Stamp stamp)
+    public void Add(Tombstone record, Stamp stamp, Stamp since = default)
     {
         data.Tombstones.Unlist(record);
-        Add(TombstoneRow.Of(record.Key, stamp), stamp);
+        Add(TombstoneRow.Of(record.Key, stamp, since), stamp);
     }
 
-    /// <summary>Notes a row that exists already.</summary>
-    public void Keep(TombstoneKey key, Stamp stamp)
+    /// <summary>Notes a row that exists already, when the node opens or a sweep has passed it.</summary>
+    public void Keep(TombstoneRow row)
     {
-        if (FindGroup(key.Partition, key.Origin) is not { } group)
+        if (FindGroup(row.Key.Partition, row.Key.Origin)?.Successor is { } successor)
         {
-            group = new TombstoneGroup(key.Partition, key.Origin);
-            _groups[key.Partition] = [.. _groups[key.Partition], group];
-            Interlocked.Increment(ref _groupCount);
+            successor.Add(row.Key.Hash, row.Since, row.Stamp);
         }
-
-        group.Add(key.Hash, stamp);
+        else
+        {
+            Note(row.Key, row.Since, row.Stamp);
+        }
     }
 
     /// <summary>Returns the tombstones of a key that has lost its content to the table, since such a key must stay in
@@ -135,6 +138,18 @@ internal sealed class StoredTombstones(KeyspaceData data)
             _groups[group.Partition] = [.. _groups[group.Partition].Where(other => other != group), .. left];
             Interlocked.Add(ref _groupCount, left.Length - 1);
         }
+    }
+
+    private void Note(TombstoneKey key, Stamp since, Stamp stamp)
+    {
+        if (FindGroup(key.Partition, key.Origin) is not { } group)
+        {
+            group = new TombstoneGroup(key.Partition, key.Origin);
+            _groups[key.Partition] = [.. _groups[key.Partition], group];
+            Interlocked.Increment(ref _groupCount);
+        }
+
+        group.Add(key.Hash, since, stamp);
     }
 
     private IEnumerable<TombstoneRow> Read(TombstoneGroup group) =>

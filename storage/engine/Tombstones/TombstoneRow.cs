@@ -24,9 +24,9 @@ internal readonly record struct TombstoneKey(ulong Hash, byte[] Name, byte[] Suf
 /// <summary>
 /// The store's row for a tombstone. Its value is one of:
 /// <code>
-/// empty           the record is in the TombstoneTable
-/// timestamp u64   the record has a final removal, or the key a doubted deadline; format 3 has a zero before the latter
-/// Cell            one counter slot that is reset, and has been taken out of its record
+/// empty                       the record is in the TombstoneTable
+/// [since u64] timestamp u64   the record has a final removal, or the key a doubted deadline
+/// Cell                        one counter slot that is reset, and has been taken out of its record
 /// </code>
 /// </summary>
 /// <remarks>Decoding the value of a damaged row throws <see cref="RecordFormatException"/>.</remarks>
@@ -44,10 +44,16 @@ internal readonly record struct TombstoneRow(TombstoneKey Key, byte[] Value)
         ? ReadReset().Version
         : new Stamp(new RecordReader(Value.AsSpan(Math.Max(0, Value.Length - sizeof(ulong)))).ReadUInt64());
 
-    public static TombstoneRow Of(TombstoneKey key, Stamp stamp)
+    /// <summary>The first write that it concerns: it is retained while an absent member can know that.</summary>
+    public Stamp Since => IsReset ? ReadReset().Slots[0].Generation
+        : Value.Length > sizeof(ulong) ? new Stamp(new RecordReader(Value).ReadUInt64())
+        : Stamp.Zero;
+
+    public static TombstoneRow Of(TombstoneKey key, Stamp stamp, Stamp since = default)
     {
-        byte[] value = new byte[sizeof(ulong)];
-        BinaryPrimitives.WriteUInt64LittleEndian(value, stamp.Value);
+        byte[] value = new byte[2 * sizeof(ulong)];
+        BinaryPrimitives.WriteUInt64LittleEndian(value, since.Value);
+        BinaryPrimitives.WriteUInt64LittleEndian(value.AsSpan(sizeof(ulong)), stamp.Value);
         return new TombstoneRow(key, value);
     }
 

@@ -63,6 +63,20 @@ internal sealed class TombstoneSpill(KeyspaceData data, CausalContext context)
         return state;
     }
 
+    /// <summary>Stores a final removal, if its key exists.</summary>
+    public bool TryStoreFinal(Tombstone record)
+    {
+        if (record.Entry.Elements is not { HasContent: true } elements || !MayStore(record.Entry) ||
+            elements.Get(record.Suffix).Cell is not { Slots: [] } cell || !HasFinal(cell))
+        {
+            return false;
+        }
+
+        Stamp since = cell.Dots.Where(static dot => dot.State == DotState.Final).Min(static dot => dot.Inserted);
+        data.StoredTombstones.Add(record, cell.Dots.Max(static dot => dot.Stamp), since);
+        return true;
+    }
+
     private static bool HasFinal(Cell cell) => cell.Dots.Any(static dot => dot.State == DotState.Final);
 
     /// <summary>A cached key's tombstones go with that key, and a standalone node's wait for nobody.</summary>
@@ -87,18 +101,5 @@ internal sealed class TombstoneSpill(KeyspaceData data, CausalContext context)
         bool isExcess = weight > weightMax || record.Entry.Pins + added > data.ResidentElementsMax / 2 ||
             record.Suffix.Length > Tombstone.Bytes;
         return isExcess && record.Entry.IsTouched && StoreResets(record) is { IsTombstone: false };
-    }
-
-    /// <summary>Stores a final removal, if its key exists.</summary>
-    private bool TryStoreFinal(Tombstone record)
-    {
-        if (record.Entry.Elements is not { HasContent: true } elements || !MayStore(record.Entry) ||
-            elements.Get(record.Suffix).Cell is not { Slots: [] } cell || !HasFinal(cell))
-        {
-            return false;
-        }
-
-        data.StoredTombstones.Add(record, cell.Dots.Max(static dot => dot.Stamp));
-        return true;
     }
 }

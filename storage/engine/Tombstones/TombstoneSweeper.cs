@@ -162,7 +162,7 @@ internal sealed class TombstoneSweeper(
 
         if (cell.Dots.Count + cell.Slots.Count + cell.Deadlines.Count == before)
         {
-            return !cell.Slots.Any(static slot => !slot.IsPresent) || KeepsInMemory(record);
+            return KeepsInMemory(record, cell);
         }
 
         RecordState left = RecordState.From(cell);
@@ -220,11 +220,17 @@ internal sealed class TombstoneSweeper(
         return true;
     }
 
-    /// <summary>Moves resets that have to wait to the store, so that the table has room for those that go at once.</summary>
-    /// <returns>Whether the record still holds tombstones.</returns>
-    private bool KeepsInMemory(Tombstone record)
+    /// <summary>Moves what has to wait to the store, so that the table has room for tombstones that go at once.</summary>
+    /// <returns>Whether the record stays in the table.</returns>
+    private bool KeepsInMemory(Tombstone record, Cell cell)
     {
-        if (!data.Tombstones.IsHalfFull || _spill.StoreResets(record) is not { } left)
+        bool isRetained = !context.IsReplaying && context.PurgeRule.IsRetained(cell);
+        if (cell.Slots.All(static slot => slot.IsPresent))
+        {
+            return !isRetained || !_spill.TryStoreFinal(record);
+        }
+
+        if (!(isRetained || data.Tombstones.IsHalfFull) || _spill.StoreResets(record) is not { } left)
         {
             return true;
         }
@@ -280,7 +286,7 @@ internal sealed class TombstoneSweeper(
             }
             else
             {
-                data.StoredTombstones.Keep(row.Key, row.Stamp);
+                data.StoredTombstones.Keep(row);
             }
         }
 

@@ -26,7 +26,7 @@ public sealed class RemovalTests
         Stamp afterDeath = first.Data.Replica.History.Clock.Last;
         Array.ForEach(cluster.Keys, key => cluster.Run(first, "SET", key, key));
         cluster.Run(5000);
-        Assert.IsTrue(rest.All(node => StableAt(node) < afterDeath), "the dead node holds tombstones back");
+        Assert.IsTrue(rest.All(node => KnownToAbsent(node) > Stamp.Zero), "the dead node holds tombstones back");
         var journal = (JournalReader)first.Data.Replica.Journal;
         long retainedForDead = first.Data.Replicator.Sessions.Single(peer => peer.Node == dead.Data.Number).Sender.Kept;
         Assert.AreEqual(retainedForDead, journal.Retained);
@@ -34,6 +34,7 @@ public sealed class RemovalTests
         Assert.IsNull(first.Remove(dead, cluster.Now));
 
         cluster.Await(() => rest.All(node => StableAt(node) > afterDeath && node.Data.Replicator.Stability.IsActive(origin)));
+        cluster.Await(() => rest.All(node => KnownToAbsent(node) == Stamp.Zero));
         cluster.Await(() => journal.Retained > retainedForDead);
         cluster.Await(() => rest.All(node => node.Data.Keeper.Holding is var holding && holding.Attached.Equals(holding.Held)));
         Assert.IsNull(rest[^1].Remove(dead, cluster.Now), "tools repeat it on every node");
@@ -140,6 +141,8 @@ public sealed class RemovalTests
         cluster.Start(node);
         cluster.Await(() => node.Membership.Refusal is not null);
     }
+
+    private static Stamp KnownToAbsent(GossipingNode node) => node.Data.Replicator.Stability.AbsentKnowThrough;
 
     private static Stamp StableAt(GossipingNode node) => node.Data.Replicator.Stability is { IsAlone: false } all ? all.Stable : Stamp.Latest;
 }

@@ -47,7 +47,7 @@ internal sealed class GroupFamily() : Family("work")
     public override string? Check(SimulatedNode node, Oracle oracle, string key)
     {
         HashSet<string> pending = [.. Pending(node, key)];
-        bool isKept = !MayDelete(key) && !oracle.HasFlushed && !oracle.HasGivenUp && !oracle.HasGoneBack;
+        bool isKept = !MayDelete(key) && !oracle.HasFlushed && !oracle.HasGoneBack;
         if (isKept && oracle.RemovalsOf(key).FirstOrDefault(pending.Contains) is { } again)
         {
             return $"{again} of {key} was acknowledged and is pending";
