@@ -30,6 +30,7 @@ public static class CausalJoin
 
     private static void KillUnknown(Cell cell, Cell other, Func<Dot, bool> otherApplied, Stamp now)
     {
+        CellRoots.RemoveRootless(cell, other, otherApplied);
         for (int i = 0; i < cell.DotList.Count; i++)
         {
             CellDot dot = cell.DotList[i];
@@ -38,7 +39,7 @@ public static class CausalJoin
                 other.DotList[at].State is not (DotState.Dead or DotState.Added);
             if (dot.State != DotState.Dead && !same && otherApplied(dot.Dot))
             {
-                cell.DotList[i] = new CellDot(dot.Origin, dot.Stamp, DotState.Dead, default);
+                cell.DotList[i] = CellRoots.ReplacedIn(other, dot);
             }
         }
 

@@ -246,7 +246,9 @@ public sealed class Cell
 
     /// <summary>Joins in a dot.</summary>
     /// <param name="dot">The dot. Its payload is kept by reference.</param>
-    public void AddDot(in CellDot dot)
+    public void AddDot(in CellDot dot) => JoinDot(CellRoots.Meet(this, dot));
+
+    private void JoinDot(in CellDot dot)
     {
         int at = FindDot(dot.Origin);
         if (at < 0)
@@ -443,6 +445,8 @@ public sealed class Cell
         _slots.RemoveAll(slot => withCounters
             ? clear.Covers(new Dot(slot.Generation, slot.Origin))
             : slot.IsPresent && clear.Covers(new Dot(slot.Updated, slot.Origin)));
+
+        CellRoots.Clear(this, clear);
 
         // A dead dot may stand for a final removal that has yet to arrive, and that the vector would let pass.
         _dots.RemoveAll(dot => dot.State is not (DotState.Final or DotState.Dead) && clear.Covers(dot.Dot));

@@ -13,6 +13,7 @@ namespace Marekvs.Abstractions.Crdt;
 ///         | 0x04: k varint | k x { origin u32 | stamp u64 | deadline i64 }
 /// state + 0x80: Added has a Patch in the place of its payload, a live dot the revisions of a PatchedValue behind it
 /// state + 0x40: inserted follows the state of a live dot or a final removal
+/// state + 0x20: a root follows that, as origin u32 | stamp u64 (see CellRoots)
 /// inserted: zigzag varint of (CellDot.Inserted - stamp), not 0
 /// </code>
 /// A delta has the same form as a state.
@@ -24,6 +25,7 @@ public static class CellCodec
     private const byte DeadlinesFlag = 4;
     private const byte InsertedFlag = 8;
     private const byte InsertedState = 0x40;
+    private const byte RootState = 0x20;
     private const byte PatchesFlag = 0x80;
     private const byte PatchState = (byte)DotState.Added | PatchesFlag;
 
@@ -273,6 +275,13 @@ public static class CellCodec
             : throw new RecordFormatException("invalid insertion timestamp");
     }
 
+    private static Dot ReadRoot(ref RecordReader reader)
+    {
+        var origin = new Origin(reader.ReadUInt32());
+        var stamp = new Stamp(reader.ReadUInt64());
+        return stamp != Stamp.Zero ? new Dot(stamp, origin) : throw new RecordFormatException("a root has no timestamp");
+    }
+
     private static void WriteDeadDeadline(RecordWriter writer, Dot? deadline)
     {
         if (deadline is { } given)
@@ -322,10 +331,17 @@ public static class CellCodec
         writer.WriteUInt32(dot.Origin.Value);
         writer.WriteUInt64(dot.Stamp.Value);
         bool hasInserted = MayHaveInserted(dot) && Differs(dot.Inserted, dot.Stamp);
-        writer.WriteByte((byte)((byte)dot.State | (dot.HasPatches ? PatchesFlag : 0) | (hasInserted ? InsertedState : 0)));
+        int state = (byte)dot.State | (dot.HasRoot ? RootState : 0);
+        writer.WriteByte((byte)(state | (dot.HasPatches ? PatchesFlag : 0) | (hasInserted ? InsertedState : 0)));
         if (hasInserted)
         {
             WriteInserted(writer, dot.Inserted, dot.Stamp);
+        }
+
+        if (dot.HasRoot)
+        {
+            writer.WriteUInt32(dot.Root.Origin.Value);
+            writer.WriteUInt64(dot.Root.Stamp.Value);
         }
 
         if (dot.Patch is not null)
@@ -349,9 +365,10 @@ public static class CellCodec
         byte state = reader.ReadByte();
         bool hasPatches = (state & PatchesFlag) != 0;
         bool hasInserted = (state & InsertedState) != 0;
-        var dot = new CellDot(origin, stamp, (DotState)(state & ~(PatchesFlag | InsertedState)), default)
+        var dot = new CellDot(origin, stamp, (DotState)(state & ~(PatchesFlag | InsertedState | RootState)), default)
         {
             Inserted = hasInserted ? ReadInserted(ref reader, stamp) : default,
+            Root = (state & RootState) != 0 ? ReadRoot(ref reader) : default,
         };
         if (dot.State > DotState.Added || (hasPatches && !dot.HasPayload) || (hasInserted && !MayHaveInserted(dot)))
         {
@@ -467,7 +484,7 @@ public static class CellCodec
     private static bool IsSimple(Cell cell)
     {
         if (cell.DotList.Count != 1 || cell.SlotList.Count != 0 ||
-            cell.DotList[0] is not { State: DotState.Live, Patched: null })
+            cell.DotList[0] is not { State: DotState.Live, Patched: null, HasRoot: false })
         {
             return false;
         }

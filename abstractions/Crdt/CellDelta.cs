@@ -87,6 +87,7 @@ public static class CellDelta
         }
 
         CoverDeadlines(delta, current);
+        CellRoots.AddTombstones(delta, current);
         foreach (CounterSlot seen in current.SlotList)
         {
             if (seen.IsPresent)

@@ -31,6 +31,15 @@ public readonly record struct CellDot(Origin Origin, Stamp Stamp, DotState State
     /// </remarks>
     public Stamp Inserted { get; init; }
 
+    /// <summary>The write that an update continues (<see cref="CellRoots"/>); default for any other write. On a
+    /// tombstone, it says that an update has replaced the dot, and that this root is not removed.</summary>
+    public Dot Root { get; init; }
+
+    /// <summary>Whether the dot is a value with a <see cref="Root"/>.</summary>
+    public bool IsUpdate => HasRoot && IsLive;
+
+    internal bool HasRoot => Root.Stamp != Stamp.Zero;
+
     /// <summary>Whether the dot is patched, or a patch.</summary>
     public bool HasPatches => Patched is not null || Patch is not null || Paged?.Digest is not null;
 

@@ -322,6 +322,11 @@ public readonly struct PutOptions
     /// <summary>The name was never used.</summary>
     public bool IsNew { get; }
 
+    /// <summary>The write applies only because the element exists, as <c>SET XX</c> does. So if another node removes
+    /// or replaces the element concurrently, this write goes with it. Concurrent updates merge like other writes.
+    /// </summary>
+    public bool IsUpdate { get; init; }
+
     /// <summary>The live state to write.</summary>
     public DotState State => Mark == default ? DotState.Live : Mark;
 

@@ -32,7 +32,10 @@ internal static class FieldWrites
         var put = new PutOptions(
             options.Deadline,
             options.Has(FieldWords.KeepTtl),
-            options.Has(FieldWords.Fnx | FieldWords.NX) ? StateIfAbsent(call) : DotState.Live);
+            options.Has(FieldWords.Fnx | FieldWords.NX) ? StateIfAbsent(call) : DotState.Live)
+        {
+            IsUpdate = options.Has(FieldWords.Fxx),
+        };
         var changed = new ChangedFields(call, key);
         for (int i = options.First; i < options.End; i += 2)
         {

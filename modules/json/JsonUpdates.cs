@@ -120,7 +120,7 @@ internal static class JsonUpdates
     {
         JsonNode root = JsonKey.Open(call, 1, out Key key) ?? throw NoKey();
         var matches = WriteTargets.Distinct(key, path, root);
-        var editor = new JsonEditor();
+        var editor = new JsonEditor { IsUpdate = true };
         RespWriter writer = call.Writer;
         if (removes && matches.IsNested)
         {
@@ -176,7 +176,7 @@ internal static class JsonUpdates
         JsonPath path = PathAt(call, 2);
         var operand = JsonNode.Literal(JsonParser.Parse(call.Args[3]));
         JsonNode root = JsonKey.Open(call, 1, out Key key) ?? throw NoKey();
-        var editor = new JsonEditor();
+        var editor = new JsonEditor { IsUpdate = true };
         RespWriter writer = call.Writer;
         (int mark, long count) = (writer.Length, 0);
         JsonNode? last = null;

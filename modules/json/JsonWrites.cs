@@ -62,7 +62,8 @@ internal static class JsonWrites
             value = rounded.WrittenMemory;
         }
 
-        return SetAt(call, 1, new JsonEditor(), value, "json.set", mayAdd, mayReplace) ? Reply.Ok : Reply.Nil;
+        var editor = new JsonEditor { IsUpdate = !mayAdd };
+        return SetAt(call, 1, editor, value, "json.set", mayAdd, mayReplace) ? Reply.Ok : Reply.Nil;
     }
 
     public static Reply SetMany(in CommandCall call)

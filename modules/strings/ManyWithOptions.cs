@@ -44,8 +44,8 @@ internal static class ManyWithOptions
             }
         }
 
-        var put = new PutOptions(
-            deadline, options.KeepDeadline, options.IfAbsent ? DotState.LiveIfFirst : DotState.Live);
+        DotState state = options.IfAbsent ? DotState.LiveIfFirst : DotState.Live;
+        var put = new PutOptions(deadline, options.KeepDeadline, state) { IsUpdate = options.IfPresent };
         for (int i = FirstKey; i < optionsAt; i += 2)
         {
             Key key = call.Open(call.Args[i]);

@@ -126,7 +126,8 @@ internal static class StringWrites
         }
 
         DotState state = options.IfAbsent ? DotState.LiveIfFirst : DotState.Live;
-        Store(call, key, call.Args[2], new PutOptions(deadline, options.KeepDeadline, state), expires);
+        bool isUpdate = options.IfPresent || options.Condition is { IsEqual: true };
+        Store(call, key, call.Args[2], new PutOptions(deadline, options.KeepDeadline, state) { IsUpdate = isUpdate }, expires);
         return options.ReturnOld ? Reply.Written : Reply.Ok;
     }
 

@@ -34,11 +34,13 @@ internal readonly ref struct Zset(Key key)
     /// <param name="member">The member, maybe new.</param>
     /// <param name="score">The score.</param>
     /// <param name="mark">How concurrent scores meet. A standalone node has none, and omits it to keep the set compact.</param>
-    internal void Put(ReadOnlySpan<byte> member, double score, DotState mark = DotState.Live)
+    /// <param name="isUpdate">See <see cref="PutOptions.IsUpdate"/>.</param>
+    internal void Put(ReadOnlySpan<byte> member, double score, DotState mark = DotState.Live, bool isUpdate = false)
     {
         Span<byte> payload = stackalloc byte[Score.Length];
         Score.Write(payload, score);
-        Key.Put(ZsetRecord.Kind, member, payload, new PutOptions(state: Key.Call.IsAlone ? DotState.Live : mark, ifChanged: true));
+        var options = new PutOptions(state: Key.Call.IsAlone ? DotState.Live : mark, ifChanged: true) { IsUpdate = isUpdate };
+        Key.Put(ZsetRecord.Kind, member, payload, options);
     }
 
     /// <summary>Adds to the score of a member, so that increments elsewhere add to it too.</summary>

@@ -134,7 +134,7 @@ internal static class ZsetMembers
             {
                 added += isThere ? 0 : 1;
                 changed += isThere && scores[i] != current ? 1 : 0;
-                zset.Put(name, scores[i], options.Mark);
+                zset.Put(name, scores[i], options.Mark, isUpdate: options.OnlyThere);
             }
         }
 

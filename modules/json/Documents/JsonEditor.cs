@@ -18,11 +18,14 @@ internal sealed class JsonEditor
 
     public bool HasWritten { get; private set; }
 
+    /// <summary>Whether the command replaces only values that exist: see <see cref="PutOptions.IsUpdate"/>.</summary>
+    public bool IsUpdate { get; init; }
+
     /// <summary>Creates or replaces the document. The key keeps its time to live.</summary>
     public void SetRoot(Key key, ReadOnlyMemory<byte> value)
     {
-        // A delete is one record, however many it removes.
-        bool isDeleted =
+        // A delete is one record, however many it removes. But an update needs the record that it continues.
+        bool isDeleted = (!IsUpdate || key.Call.IsAlone) &&
             key.CountOf(JsonRecords.Part) > RemovedPartsMax && key.Deadline == Cell.NoDeadline && key.Delete();
         Set(key, name: [], slot: [], place: [], NewDot(key), value, isEmpty: isDeleted);
     }
@@ -168,7 +171,7 @@ internal sealed class JsonEditor
     {
         byte[] generation = Position.Encode(dot);
         RecordKind kind = slot is [] ? JsonRecords.Root : JsonRecords.Part;
-        Put(key, kind, name, Payload(generation, place, OwnPart(value.Span)));
+        Put(key, kind, name, Payload(generation, place, OwnPart(value.Span)), new PutOptions { IsUpdate = IsUpdate });
         if (!isEmpty)
         {
             RemoveBelow(key, slot, slot);

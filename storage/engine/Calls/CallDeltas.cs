@@ -83,7 +83,8 @@ internal sealed class CallDeltas(CausalContext context, CallEffects effects)
 
     /// <summary>Whether a write over a record needs to say nothing of what it replaces.</summary>
     public bool IsPlain(in RecordState old, in PutOptions options) =>
-        old.IsPlain && (old.IsEmpty || old.Origin == Dot.Origin) && options.State == DotState.Live;
+        old.IsPlain && (old.IsEmpty || old.Origin == Dot.Origin) && options.State == DotState.Live &&
+        !IsUpdate(options);
 
     /// <summary>Whether a write would leave a record as it is, but for a dot that says nothing to anybody.</summary>
     public bool IsUnchanged(
@@ -108,10 +109,16 @@ internal sealed class CallDeltas(CausalContext context, CallEffects effects)
         ReadOnlySpan<byte> element,
         in RecordState old,
         ReadOnlySpan<byte> payload,
-        DotState state,
+        in PutOptions options,
         long deadline)
     {
-        Cell delta = CellDelta.Put(old.ToCell(), Dot, payload.ToArray(), state, deadline);
+        Cell current = old.ToCell();
+        Cell delta = CellDelta.Put(current, Dot, payload.ToArray(), options.State, deadline);
+        if (IsUpdate(options))
+        {
+            CellRoots.MakeUpdate(delta, current);
+        }
+
         CellDelta.SetInserted(delta, TakeInserted(entry, kind, old));
         return Join(entry, kind, element, old, delta);
     }
@@ -400,6 +407,9 @@ internal sealed class CallDeltas(CausalContext context, CallEffects effects)
 
     private static bool KeepsOrder(KeyEntry entry, RecordKind kind) =>
         kind.InsertionOrderMax > 0 && (entry.Elements?.CountOf(kind.Tag) ?? 0) <= kind.InsertionOrderMax;
+
+    /// <summary>A standalone node has no concurrent removals, so it writes no roots.</summary>
+    private bool IsUpdate(in PutOptions options) => options.IsUpdate && !context.Cluster.IsAlone;
 
     /// <summary>Journals a delta and joins it into a record.</summary>
     private RecordState Join(

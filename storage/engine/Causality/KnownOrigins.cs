@@ -74,6 +74,7 @@ internal sealed class KnownOrigins
         foreach (CellDot dot in cell.Dots)
         {
             Admit(dot.Origin);
+            Admit(dot.IsUpdate ? dot.Root.Origin : dot.Origin);
         }
 
         foreach (CellDeadline entry in cell.Deadlines)

@@ -6,7 +6,7 @@ namespace Marekvs.Storage.Engine;
 /// Neighbouring elements, with the leaves before and after. They lie in one block as <see cref="PackedElements"/> has
 /// them, but in the order in which they came; the leaf knows the place of each. What is too large or too rich for a block
 /// lies aside, as objects. An empty record is a suffix in the block and a bit, so removing a stored element allocates nothing.
-/// Rich counters are <see cref="EncodedElements"/>.
+/// Updates and rich counters are <see cref="EncodedElements"/>.
 /// </summary>
 /// <remarks>A block is only added to, and when it is full what is still in use moves into a new one. So whoever reads an
 /// old value is not disturbed, and the garbage collector sees two objects for some dozen elements.</remarks>

@@ -105,7 +105,7 @@ internal sealed class ElementVerbs(EngineCall call, CallDeltas deltas, CallEffec
         }
         else
         {
-            state = deltas.Put(entry, kind, element, old, payload, options.State, deadline);
+            state = deltas.Put(entry, kind, element, old, payload, options, deadline);
         }
 
         effects.SetElement(entry, suffix, at, old, state);

@@ -2,8 +2,9 @@ using Marekvs.Abstractions.Crdt;
 
 namespace Marekvs.Storage.Engine;
 
-/// <summary>Counters that <see cref="PackedElements"/> has no form for lie in the block of their leaf as the store has them: those with a
-/// base value, a fraction, several origins or a reset. As a <see cref="Cell"/>, each would be seven objects and 600 bytes.</summary>
+/// <summary>Records that <see cref="PackedElements"/> has no form for lie in the block of their leaf as the store has them:
+/// updates, and counters with a base value, a fraction, several origins or a reset. As a <see cref="Cell"/>, each would
+/// be seven objects and 600 bytes.</summary>
 internal static class EncodedElements
 {
     // Together they keep an element within half of PackedElements.BytesMax.
@@ -18,7 +19,8 @@ internal static class EncodedElements
     private static (byte[]? Block, int At, RecordState State) _last;
 
     public static bool CanHold(ReadOnlySpan<byte> suffix, in RecordState state) =>
-        state.Cell is { Slots.Count: > 0 and <= SlotsMax, Deadlines.Count: 0, Ending: null } cell && cell.Dots switch
+        state.Cell is { Slots.Count: <= SlotsMax, Deadlines.Count: 0, Ending: null } cell &&
+        (cell.Slots.Count > 0 || cell.Dots is [{ IsUpdate: true }]) && cell.Dots switch
         {
             [] => suffix.Length <= SuffixAndPayloadBytesMax,
             [{ HasPatches: false, Paged: null } dot] => suffix.Length + dot.Payload.Length <= SuffixAndPayloadBytesMax,

@@ -431,7 +431,7 @@ internal sealed class PendingClears
     }
 
     private static bool CoversAny(VersionVector vector, Cell cell) =>
-        cell.Dots.Any(dot => dot.HasPayload && vector.Covers(dot.Dot)) ||
+        cell.Dots.Any(dot => dot.HasPayload && (vector.Covers(dot.Dot) || (dot.IsUpdate && vector.Covers(dot.Root)))) ||
         cell.Slots.Any(slot => slot.IsPresent && vector.Covers(new Dot(slot.Updated, slot.Origin))) || cell.Deadlines.Any(entry => entry.IsLive && vector.Covers(new Dot(entry.Stamp, entry.Origin)));
 
     private static bool IsAwaited(PendingClear clear, ushort partition, Func<ushort, Dot, bool> isApplied) =>

@@ -265,12 +265,13 @@ internal struct RecordState
     /// <summary>Whether it lies in the fields, and a vector covers all of it.</summary>
     public readonly bool IsCoveredBy(VersionVector vector) => Cell is null && vector.Covers(LastDot);
 
-    /// <summary>The writes of its values and deadlines: what the vector of a delete has to cover.</summary>
+    /// <summary>The writes of its values, their roots and its deadlines: what the vector of a delete has to cover.</summary>
     public readonly IEnumerable<Dot> LiveDots()
     {
         if (Cell is not null)
         {
             return Cell.Dots.Where(static dot => dot.IsLive).Select(static dot => dot.Dot).Concat(
+                Cell.Dots.Where(static dot => dot.IsUpdate).Select(static dot => dot.Root)).Concat(
                 Cell.Deadlines.Where(static entry => entry.IsLive).Select(static entry => new Dot(entry.Stamp, entry.Origin)));
         }
 
@@ -353,7 +354,7 @@ internal struct RecordState
         }
 
         bool plain = cell.Ending is null && cell.Dots.Count == 1 && cell.Slots.Count == 0 &&
-            dot is { State: DotState.Live, Patched: null, Paged: null };
+            dot is { State: DotState.Live, Patched: null, Paged: null, IsUpdate: false };
         if (plain && cell.Deadlines.Count == 0)
         {
             return state;

@@ -130,6 +130,11 @@ internal sealed class OverwriteJoins(KeyspaceData data, CausalContext context, C
             {
                 removal.AddDot(new CellDot(dot.Origin, dot.Stamp, DotState.Dead, default));
             }
+
+            if (dot.IsUpdate && dot.Root.Stamp <= overwrite.HorizonOf(dot.Root.Origin))
+            {
+                removal.AddDot(new CellDot(dot.Root.Origin, dot.Root.Stamp, DotState.Dead, default));
+            }
         }
 
         foreach (CellDeadline deadline in cell.Deadlines)

@@ -330,7 +330,11 @@ internal sealed class ChunkJoins(
         List<Dot> left = [];
         for (KeyChunk.Records records = chunk.Walk(); records.MoveNext();)
         {
-            left.AddRange(RecordState.Read(IsLargeValue(records) ? LargeValueRecord.CellIn(records.Record) : records.Record).LiveDots());
+            RecordState record = RecordState.Read(IsLargeValue(records) ? LargeValueRecord.CellIn(records.Record) : records.Record);
+            left.AddRange(record.LiveDots());
+
+            // Any increment may be the root of an update here.
+            left.AddRange(record.HasCounter ? record.ToCell().Slots.Select(static slot => new Dot(slot.Generation, slot.Origin)) : []);
         }
 
         ILookup<Origin, ulong> before = left.ToLookup(static dot => dot.Origin, static dot => dot.Stamp.Value - 1);
@@ -521,14 +525,16 @@ internal sealed class ChunkJoins(
     private bool IsLargeValue(scoped in KeyChunk.Records at) =>
         at.Suffix is [var tag] && tag == data.Types.Single?.Kind.Tag && LargeValueRecord.Is(at.Record);
 
-    /// <summary>A value that is missing has been deleted here (<see cref="LacksParts"/>), as the causal join would find.</summary>
+    /// <summary>A value that is missing has been replaced or deleted here (<see cref="LacksParts"/>). Its dot is enough
+    /// for the causal join to find out which.</summary>
     private Cell ReadLargeValue(ushort partition, ReadOnlySpan<byte> name, ReadOnlySpan<byte> record)
     {
         KeyEntry? entry = Find(partition, name);
         Cell cell = _joins.LargeValues.Resolve(entry, record);
-        foreach (Dot dot in _joins.LargeValues.FindMissing(entry, record))
+        Dot[] missing = _joins.LargeValues.FindMissing(entry, record);
+        foreach (CellDot stub in CellCodec.Read(LargeValueRecord.CellIn(record)).Dots.Where(dot => missing.Contains(dot.Dot)))
         {
-            cell.AddDot(new CellDot(dot.Origin, dot.Stamp, DotState.Dead, default));
+            cell.AddDot(stub);
         }
 
         return cell;

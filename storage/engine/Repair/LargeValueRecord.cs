@@ -77,7 +77,10 @@ internal static class LargeValueRecord
     public static void WriteTombstones(RecordWriter writer, in RecordState value)
     {
         writer.WriteByte(Tombstones);
-        value.Tombstones.ToCell().Write(writer);
+
+        // Without the update, its tombstones would look like the removal of its root.
+        bool isUpdate = value.Cell?.Dots.Any(static dot => dot.IsUpdate) == true;
+        (isUpdate ? new Cell() : value.Tombstones.ToCell()).Write(writer);
     }
 
     /// <exception cref="RecordFormatException">It is no valid part.</exception>

@@ -81,7 +81,7 @@ internal static class RecordCheck
         Stamp newest = cell.Version;
         foreach (CellDot dot in cell.Dots)
         {
-            newest = Stamp.Max(newest, dot.Stamp);
+            newest = Stamp.Max(newest, Stamp.Max(dot.Stamp, dot.Root.Stamp));
         }
 
         foreach (CellDeadline entry in cell.Deadlines)

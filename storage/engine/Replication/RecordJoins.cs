@@ -359,6 +359,11 @@ internal sealed class RecordJoins(
 
         Clears.Filter(partition, entry.Name, brought, isValue: kind is not null && ReferenceEquals(kind, data.Types.Single?.Kind));
         Cell cell = old.ToCell();
+        if (brought.Dots.Any(static dot => dot.IsUpdate))
+        {
+            CellRoots.RemoveRootless(brought, cell, root => context.IsApplied(partition, root));
+        }
+
         cell.Join(brought);
         if (snapshotDigests is null)
         {

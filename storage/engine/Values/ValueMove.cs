@@ -37,7 +37,7 @@ internal static class ValueMove
         bool isLive = source.Value.TryGetLive(source.Value.Dot, out CellDot value);
         Invariant.That(isLive, "only a visible value is moved");
         var moved = new Cell();
-        moved.AddDot(value with { Origin = dot.Origin, Stamp = dot.Stamp, State = DotState.Live });
+        moved.AddDot(value with { Origin = dot.Origin, Stamp = dot.Stamp, State = DotState.Live, Root = default });
         if (deadline != Cell.NoDeadline)
         {
             moved.AddDeadline(new CellDeadline(dot.Origin, dot.Stamp, deadline));

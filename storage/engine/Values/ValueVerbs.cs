@@ -20,7 +20,7 @@ internal sealed class ValueVerbs(CallDeltas deltas, CallEffects effects)
         }
         else
         {
-            RecordState state = deltas.Put(entry, kind, default, old, MergedPayloads.Over(kind, old, payload), options.State, deadline);
+            RecordState state = deltas.Put(entry, kind, default, old, MergedPayloads.Over(kind, old, payload), options, deadline);
             effects.SetValue(entry, kind.Tag, state);
         }
 
@@ -32,7 +32,7 @@ internal sealed class ValueVerbs(CallDeltas deltas, CallEffects effects)
     {
         long deadline = old.DeadlineAfter(options);
         bool added = !old.IsVisible;
-        effects.SetValue(entry, kind.Tag, deltas.Put(entry, kind, default, old, payload, options.State, deadline));
+        effects.SetValue(entry, kind.Tag, deltas.Put(entry, kind, default, old, payload, options, deadline));
         return added;
     }
 

@@ -75,7 +75,8 @@ public sealed class GoldenBytesTests
     public void Counter_ContinuedAndPartlyReset_HasDistancesFromItsGeneration()
     {
         Cell cell = CellDelta.Increment(null, Write, new CounterSum((Int128)100));
-        Cell reset = CellDelta.Remove(cell, new Dot(new Stamp(1), Other));
+        var reset = new Cell();
+        reset.AddSlot(cell.Slots[0].Reset(), new Stamp(1));
         cell.Join(CellDelta.Increment(cell, new Dot(new Stamp(Time.Value + 300), Writer), new CounterSum((Int128)1)));
         cell.Join(reset);
         AssertBytes(
@@ -87,6 +88,15 @@ public sealed class GoldenBytesTests
         "0300" + StampHex + "01" + OriginHex + StampHex + "00" + "01" + "0F000000" + "00000000" + "00000000" +
         "00000180" + "00",
         CellDelta.Increment(null, Write, new CounterSum(-1.5m)));
+
+    [TestMethod]
+    public void Update_HasItsRootBeforeItsPayload()
+    {
+        Cell cell = CellDelta.Put(null, Write, "v"u8.ToArray());
+        Cell update = CellDelta.Put(cell, new Dot(new Stamp(Time.Value + 1), Writer), "w"u8.ToArray());
+        CellRoots.MakeUpdate(update, cell);
+        AssertBytes("0101" + OriginHex + "0907060504030201" + "21" + OriginHex + StampHex + "0177", update);
+    }
 
     [TestMethod]
     public void Counter_Double_IsItsBits() => AssertBytes(
@@ -151,7 +161,11 @@ public sealed class GoldenBytesTests
         AssertBytes(Convert.ToHexString(writer.Written), CellDelta.Remove(value, removal));
         writer.Clear();
         CellCodec.WriteReset(writer, counter.Slots[0], removal.Stamp, deadline);
-        AssertBytes(Convert.ToHexString(writer.Written), CellDelta.Remove(counter, removal));
+
+        // The short form is for counters that no update can continue, so it has no tombstone for their root.
+        Cell reset = CellDelta.Remove(counter, removal);
+        reset.Prune(dot => dot == Write, Stamp.Zero);
+        AssertBytes(Convert.ToHexString(writer.Written), reset);
     }
 
     [TestMethod]

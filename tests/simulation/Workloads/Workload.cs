@@ -80,6 +80,20 @@ internal sealed class Workload(Random random, Oracle oracle, Action<string> trac
         new MixedFamily("log", "XADD K * f U", "XTRIM K MAXLEN 3", "XADD K MAXLEN 4 * f U", "XADD K * g U", "DEL K"),
     ];
 
+    /// <summary>Writes that apply only to what exists.</summary>
+    public static IReadOnlyList<Family> Updates() =>
+    [
+        new UpdateFamily("session", "SET K U", "SET K U XX", "SET K U XX KEEPTTL", "SET K U XX EX 9000", "EXPIRE K 9000"),
+        new UpdateFamily("number", "INCR K", "SET K U XX", "SET K U XX; INCR K"),
+        new UpdateFamily("member", "ZADD K U m", "ZADD K XX U m", "ZADD K XX GT U m", "ZADD K XX INCR 1 m"),
+        new UpdateFamily("field", "HSET K f U", "HSETEX K FXX FIELDS 1 f U", "HSETEX K FXX EX 9000 FIELDS 1 f U"),
+        new UpdateFamily("doc", "JSON.SET K $ [1]", "JSON.SET K $ [2] XX", "JSON.SET K $[0] U XX"),
+        new MixedFamily("lease", "SET K U PX T", "SET K U XX PX T", "SET K U XX KEEPTTL", "RENAME K L", "DEL K"),
+        new MixedFamily(
+            "board", "ZADD K 5 a 6 b 7 c", "ZADD K XX U a 1 b", "ZINCRBY K 1 c", "ZADD K XX 2 c", "ZREM K a",
+            "ZREMRANGEBYRANK K 0 1", "COPY K L REPLACE", "DEL K"),
+    ];
+
     /// <summary>Arrays, written by index and at their cursors.</summary>
     public static IReadOnlyList<Family> Arrays() =>
     [
