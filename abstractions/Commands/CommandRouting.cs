@@ -17,8 +17,10 @@ public delegate Task? CallPreparation(CommandArgs args);
 public sealed class CommandRouting
 {
     private readonly RoutingTest? _test;
+    private readonly RoutingTest? _condition;
 
-    private CommandRouting(RoutingTest? test, bool isCounter = false) => (_test, IsCounter) = (test, isCounter);
+    private CommandRouting(RoutingTest? test, bool isCounter = false, RoutingTest? condition = null) =>
+        (_test, IsCounter, _condition) = (test, isCounter, condition);
 
     /// <summary>Every call.</summary>
     public static CommandRouting Always { get; } = new(test: null);
@@ -41,6 +43,13 @@ public sealed class CommandRouting
 
     /// <summary>As <see cref="Counter"/>, of a command that does so only when its arguments say it.</summary>
     /// <param name="test">Tells such calls.</param>
+    /// <param name="isConditional">Selects the calls with a condition, which are coordinated whether or not the operator
+    /// has chosen their counter.</param>
+    public static CommandRouting CounterWhen(RoutingTest test, RoutingTest isConditional) =>
+        new(test, isCounter: true, isConditional);
+
+    /// <summary>As <see cref="Counter"/>, of a command that does so only when its arguments say it.</summary>
+    /// <param name="test">Tells such calls.</param>
     public static CommandRouting CounterWhen(RoutingTest test) => new(test, isCounter: true);
 
     /// <summary>Every call; it tells of this node's clients only, and the answers of all nodes are put together:
@@ -53,5 +62,12 @@ public sealed class CommandRouting
 
     /// <summary>Whether a call is such a one.</summary>
     /// <param name="args">The whole command; the arity fits.</param>
-    public bool AppliesTo(CommandArgs args) => _test is null || _test(args);
+    public bool AppliesTo(CommandArgs args) => _test is null || _test(args) || _condition?.Invoke(args) == true;
+
+    /// <summary>Whether a call to which it applies needs a coordinator only for a unique counter value.</summary>
+    /// <param name="args">The whole command; the arity fits.</param>
+    public bool OnlyCounts(CommandArgs args) => IsCounter && _condition?.Invoke(args) != true;
+
+    /// <summary>The calls that are not plain; null if all are.</summary>
+    internal static CommandRouting? Unless(RoutingTest? isPlain) => isPlain is null ? null : new(args => !isPlain(args));
 }

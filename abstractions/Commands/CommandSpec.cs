@@ -17,6 +17,7 @@ public sealed class CommandSpec
     private string _group = "generic";
     private bool _isRepeatable;
     private RoutingTest? _isBlindWrite;
+    private bool _declaresRouting;
 
     /// <summary>A row of a command table.</summary>
     /// <param name="name">Redis's name in capitals; a subcommand is written <c>CLIENT|LIST</c>.</param>
@@ -34,6 +35,9 @@ public sealed class CommandSpec
         Flags = flags;
         Keys = keys;
         Handler = handler;
+        Routing = Has(CommandFlags.RunsCommands) && !Has(CommandFlags.ReadOnly) ? CommandRouting.AllKeys
+            : Has(CommandFlags.Write) && keys != KeySpec.None ? CommandRouting.Always
+            : null;
     }
 
     /// <summary>Redis's name in capitals.</summary>
@@ -80,7 +84,8 @@ public sealed class CommandSpec
     /// <summary>Whether the channels are patterns, as PSUBSCRIBE has.</summary>
     public bool HasChannelPatterns { get; private set; }
 
-    /// <summary>Which calls the owner of their keys runs, where there are several nodes; null when none has to be.</summary>
+    /// <summary>Which calls run on the coordinator of their keys; null if none does. By default these are all calls
+    /// that write keys or run commands that may.</summary>
     public CommandRouting? Routing { get; private set; }
 
     /// <summary>Brings what a call needs from other nodes before it runs; null when it never needs any.</summary>
@@ -100,16 +105,26 @@ public sealed class CommandSpec
     /// switched off.</summary>
     public bool AnswersByPush => Has(CommandFlags.PubSub) && Has(CommandFlags.AllowedWhenSubscribed);
 
-    /// <summary>The same row for a command of which some calls are run by the owner of their keys.</summary>
-    /// <param name="routing">Which; null: all.</param>
+    /// <summary>The same descriptor with other routing than the default, as for a counter.</summary>
+    /// <param name="routing">The calls that need a coordinator; null for all.</param>
     public CommandSpec Routed(CommandRouting? routing = null) =>
-        With(row => row.Routing = routing ?? CommandRouting.Always);
+        With(row => (row.Routing, row._declaresRouting) = (routing ?? CommandRouting.Always, true));
+
+    /// <summary>The same descriptor for a plain write, which runs on the client's node without a coordinator. Concurrent
+    /// calls on different nodes must merge correctly, and each reply reflects only its node.</summary>
+    /// <param name="when">Selects the plain calls, such as those without a condition; null for all.</param>
+    public CommandSpec Plain(RoutingTest? when = null) =>
+        With(row => (row.Routing, row._declaresRouting) = (CommandRouting.Unless(when), true));
 
     /// <summary>The same descriptor for a blind write: it replaces or deletes its keys (<see cref="KeyUse.OW"/>,
-    /// <see cref="KeyUse.RM"/>) or puts elements, whatever they held. With <c>cluster.consistency=local</c> it runs without
-    /// fetching remote keys.</summary>
+    /// <see cref="KeyUse.RM"/>) or puts elements, whatever they held. It is <see cref="Plain"/>, and with
+    /// <c>cluster.consistency=local</c> it runs without fetching remote keys.</summary>
     /// <param name="when">Selects the calls for which that holds; null for all.</param>
-    public CommandSpec Blind(RoutingTest? when = null) => With(row => row._isBlindWrite = when ?? (static _ => true));
+    public CommandSpec Blind(RoutingTest? when = null) => With(row =>
+    {
+        row._isBlindWrite = when ?? (static _ => true);
+        row.Routing = _declaresRouting ? Routing : CommandRouting.Unless(when);
+    });
 
     /// <summary>Whether a call is a <see cref="Blind"/> write.</summary>
     /// <param name="args">The whole command; the arity fits.</param>

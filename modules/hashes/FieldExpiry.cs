@@ -1,3 +1,4 @@
+using System.Text;
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
@@ -12,6 +13,10 @@ internal static class FieldExpiry
     private const long NotAllowed = 0;
     private const long Done = 1;
     private const long Removed = 2;
+
+    /// <summary>Whether the fields are all that follows the time: a condition can stand before or after them.</summary>
+    internal static bool IsUnconditional(CommandArgs args) => Ascii.EqualsIgnoreCase(args[3], "FIELDS"u8) &&
+        RedisNumber.TryParseInt64(args[4], out long count) && count == args.Count - 5;
 
     internal static Reply InSeconds(in CommandCall call) => Expire(call, ExpiryForm.Seconds);
 

@@ -22,6 +22,9 @@ internal static class KeyExpiry
         IfLess = 8,
     }
 
+    /// <summary>Whether the command has none of NX, XX, GT and LT.</summary>
+    internal static bool IsUnconditional(CommandArgs args) => args.Count == 3;
+
     internal static Reply InSeconds(in CommandCall call) => Expire(call, Seconds, call.Now);
 
     internal static Reply InMilliseconds(in CommandCall call) => Expire(call, Milliseconds, call.Now);

@@ -31,6 +31,20 @@ internal readonly struct RestoreOptions
     /// <summary>How often it is used, if that is given.</summary>
     internal byte? Frequency { get; }
 
+    /// <summary>Whether RESTORE has REPLACE. Without it, the key must not exist.</summary>
+    internal static bool Replaces(CommandArgs args)
+    {
+        for (int i = FirstOption; i < args.Count; i++)
+        {
+            if (Ascii.EqualsIgnoreCase(args[i], "REPLACE"u8))
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
     internal static bool TryParse(CommandArgs args, out RestoreOptions options, out Reply error)
     {
         options = default;

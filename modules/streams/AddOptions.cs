@@ -20,9 +20,10 @@ internal struct AddOptions
     /// <summary>The argument that is the first field.</summary>
     internal int FirstField { get; private set; }
 
-    /// <summary>Whether an XADD looks at receipts or groups before it writes.</summary>
+    /// <summary>Whether an XADD depends on receipts, groups or the existence of its stream.</summary>
     internal static bool LooksFirst(CommandArgs args) => !args[2].SequenceEqual("*"u8) &&
-        TryParse(args, out AddOptions options, out _) && (options._producer != 0 || options.Trim.ConcernsGroups);
+        TryParse(args, out AddOptions options, out _) &&
+        (options._producer != 0 || options.Trim.ConcernsGroups || options.NoMakeStream);
 
     /// <summary>The name of the entry's receipt; null when no producer is named.</summary>
     internal readonly byte[]? ReceiptName(CommandArgs args) => _producer == 0 ? null : StreamRecords.ReceiptName(

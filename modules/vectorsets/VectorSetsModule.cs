@@ -50,7 +50,7 @@ public sealed class VectorSetsModule(VectorIndexer indexer, TimeProvider time) :
         CommandSpec[] commands =
         [
             Row("VADD", -5, Write | DenyOom, Updates, writes.Add, Since, Lookup,
-                "Adds an element to a vector set, or replaces its vector."),
+                "Adds an element to a vector set, or replaces its vector.").Plain(),
             Row("VCARD", 2, ReadOnly | Fast, Reads, VectorReads.Count, Since, "O(1)",
                 "Counts the elements of a vector set."),
             Row("VDIM", 2, ReadOnly | Fast, Reads, VectorReads.Dimensions, Since, "O(1)",

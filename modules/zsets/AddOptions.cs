@@ -73,6 +73,15 @@ internal readonly struct AddOptions
     internal static bool IsIncrement(CommandArgs args) =>
         TryParse(args, increments: false, out AddOptions options, out _, out _) && options.Increments;
 
+    /// <summary>Whether ZADD has NX, XX, GT or LT.</summary>
+    internal static bool IsConditional(CommandArgs args) =>
+        TryParse(args, increments: false, out AddOptions options, out _, out _) &&
+        (options._onlyNew || options.OnlyThere || options._onlyGreater || options._onlyLess);
+
+    /// <summary>Whether GEOADD has neither NX nor XX.</summary>
+    internal static bool IsPlainForPlaces(CommandArgs args) =>
+        TryParseForPlaces(args, out AddOptions options, out _) && !options._onlyNew && !options.OnlyThere;
+
     /// <summary>Whether ZADD has no options; each of them depends on the old scores.</summary>
     internal static bool IsBlind(CommandArgs args) => TryParse(args, increments: false, out _, out int first, out _) && first == 2;
 

@@ -47,7 +47,8 @@ public sealed class ZsetsModule : IModule
             Group,
             Row("ZADD", -4, Write | DenyOom | Fast, KeySpec.One.Used(RW | Update), ZsetMembers.Add, "1.2.0", EachMember,
                 "Adds members to a sorted set or gives them other scores; creates it when absent.")
-                .Routed(CommandRouting.CounterWhen(AddOptions.IsIncrement)).Blind(AddOptions.IsBlind),
+                .Routed(CommandRouting.CounterWhen(AddOptions.IsIncrement, AddOptions.IsConditional))
+                .Blind(AddOptions.IsBlind),
             Row("ZCARD", 2, ReadOnly | Fast, KeySpec.One.Used(RO), ZsetMembers.Count, "1.2.0", "O(1)",
                 "Returns the number of members of a sorted set."),
             Row("ZINCRBY", 4, Write | DenyOom | Fast, KeySpec.One.Used(RW | Access | Update), ZsetMembers.Increment,
@@ -55,7 +56,7 @@ public sealed class ZsetsModule : IModule
             Row("ZMSCORE", -3, ReadOnly | Fast, Reads, ZsetMembers.ScoreOfEach, "6.2.0",
                 "O(N) where N is the number of members named.", "Returns the score of each of many members."),
             Row("ZREM", -3, Write | Fast, Removes, ZsetMembers.Remove, "1.2.0", EachMember,
-                "Removes members of a sorted set; deletes the key once empty.").Routed(),
+                "Removes members of a sorted set; deletes the key once empty."),
             Row("ZSCORE", 3, ReadOnly | Fast, Reads, ZsetMembers.ScoreOf, "1.2.0", "O(1)",
                 "Returns the score of a member of a sorted set."),
             Row("ZRANDMEMBER", -2, ReadOnly, Reads, ZsetDraws.Draw, "6.2.0",
@@ -88,7 +89,7 @@ public sealed class ZsetsModule : IModule
             "Returns the members of a sorted set in a range of scores."),
         Row("ZRANGESTORE", -5, Write | DenyOom, KeySpec.Range(1, 2).Used(OW | Update, RO | Access),
             ZsetRanges.Store, "6.2.0", OneRange,
-            "Stores the members of a sorted set in a range."),
+            "Stores the members of a sorted set in a range.").Plain(),
         Row("ZREVRANGE", -4, ReadOnly, Reads, ZsetRanges.RangeReversed, "1.2.0", OneRange,
             "Returns the members of a sorted set in a range of ranks, the last first."),
         Row("ZREVRANGEBYLEX", -4, ReadOnly, Reads, ZsetRanges.RangeByLexReversed, "2.8.9", OneRange,
@@ -96,18 +97,18 @@ public sealed class ZsetsModule : IModule
         Row("ZREVRANGEBYSCORE", -4, ReadOnly, Reads, ZsetRanges.RangeByScoreReversed, "2.2.0", OneRange,
             "Returns the members of a sorted set in a range of scores, the last first."),
         Row("ZREMRANGEBYLEX", 4, Write, Removes, ZsetRanges.RemoveByLex, "2.8.9", Removal,
-            "Removes the members of a sorted set in a range of names."),
+            "Removes the members of a sorted set in a range of names.").Plain(),
         Row("ZREMRANGEBYRANK", 4, Write, Removes, ZsetRanges.RemoveByRank, "2.0.0", Removal,
-            "Removes the members of a sorted set in a range of ranks."),
+            "Removes the members of a sorted set in a range of ranks.").Plain(),
         Row("ZREMRANGEBYSCORE", 4, Write, Removes, ZsetRanges.RemoveByScore, "1.2.0", Removal,
-            "Removes the members of a sorted set in a range of scores."));
+            "Removes the members of a sorted set in a range of scores.").Plain());
 
     private static void AddPops(IModuleRegistry registry) => registry.AddCommands(
         Group,
         Row("ZPOPMAX", -2, Write | Fast, Takes, ZsetPops.PopHighest, "5.0.0", Taking,
-            "Pops the highest-scoring members from a sorted set.").Routed(),
+            "Pops the highest-scoring members from a sorted set."),
         Row("ZPOPMIN", -2, Write | Fast, Takes, ZsetPops.PopLowest, "5.0.0", Taking,
-            "Pops the lowest-scoring members from a sorted set.").Routed(),
+            "Pops the lowest-scoring members from a sorted set."),
         Row("BZPOPMAX", -3, Write | Blocking | Fast, TakesFirst, ZsetPops.WaitForHighest, "5.0.0", Search,
             "Pops the highest-scoring member of the first non-empty sorted set, blocking while all are empty.")
             .Routed(CommandRouting.FirstWithSome),
@@ -126,15 +127,15 @@ public sealed class ZsetsModule : IModule
         Row("ZDIFF", -3, ReadOnly | MovableKeys, ReadsMany, ZsetAlgebra.Subtract, "6.2.0", Everything,
             "Returns the members of the first sorted set that no other has."),
         Row("ZDIFFSTORE", -4, Write | DenyOom | MovableKeys, Stores, ZsetAlgebra.StoreDifference, "6.2.0", Everything,
-            "Stores the members of the first sorted set that no other has."),
+            "Stores the members of the first sorted set that no other has.").Plain(),
         Row("ZINTER", -3, ReadOnly | MovableKeys, ReadsMany, ZsetAlgebra.Intersect, "6.2.0", Intersection,
             "Returns the members that all sorted sets have."),
         Row("ZINTERCARD", -3, ReadOnly | MovableKeys, ReadsMany, ZsetAlgebra.CountIntersection, "7.0.0", Intersection,
             "Counts the members that all sorted sets have."),
         Row("ZINTERSTORE", -4, Write | DenyOom | MovableKeys, Stores, ZsetAlgebra.StoreIntersection, "2.0.0",
-            Intersection, "Stores the members that all sorted sets have."),
+            Intersection, "Stores the members that all sorted sets have.").Plain(),
         Row("ZUNION", -3, ReadOnly | MovableKeys, ReadsMany, ZsetAlgebra.Unite, "6.2.0", Everything,
             "Returns the members that any of the sorted sets has."),
         Row("ZUNIONSTORE", -4, Write | DenyOom | MovableKeys, Stores, ZsetAlgebra.StoreUnion, "2.0.0", Everything,
-            "Stores the members that any of the sorted sets has."));
+            "Stores the members that any of the sorted sets has.").Plain());
 }

@@ -53,12 +53,12 @@ public sealed class BagModule : IModule
         ArgumentNullException.ThrowIfNull(registry);
         registry.AddKeyType(_type);
         registry.AddCommands(
-            new CommandSpec("BAG.PUT", -4, CommandFlags.Write, KeySpec.One, Put),
-            new CommandSpec("BAG.ADD", 4, CommandFlags.Write, KeySpec.One, Add),
+            new CommandSpec("BAG.PUT", -4, CommandFlags.Write, KeySpec.One, Put).Plain(),
+            new CommandSpec("BAG.ADD", 4, CommandFlags.Write, KeySpec.One, Add).Plain(),
             new CommandSpec("BAG.GET", 3, CommandFlags.ReadOnly, KeySpec.One, Get),
-            new CommandSpec("BAG.SWAP", 4, CommandFlags.Write, KeySpec.One, Swap),
-            new CommandSpec("BAG.REMOVE", 3, CommandFlags.Write, KeySpec.One, Remove),
-            new CommandSpec("BAG.FINISH", 3, CommandFlags.Write, KeySpec.One, Finish),
+            new CommandSpec("BAG.SWAP", 4, CommandFlags.Write, KeySpec.One, Swap).Plain(),
+            new CommandSpec("BAG.REMOVE", 3, CommandFlags.Write, KeySpec.One, Remove).Plain(),
+            new CommandSpec("BAG.FINISH", 3, CommandFlags.Write, KeySpec.One, Finish).Plain(),
             new CommandSpec("BAG.COUNT", 2, CommandFlags.ReadOnly, KeySpec.One, Count),
             new CommandSpec("BAG.NAMES", 2, CommandFlags.ReadOnly, KeySpec.One, Names),
             new CommandSpec("BAG.BACKWARDS", 2, CommandFlags.ReadOnly, KeySpec.One, Backwards),
@@ -67,8 +67,8 @@ public sealed class BagModule : IModule
             new CommandSpec("BAG.UPTO", 4, CommandFlags.ReadOnly, KeySpec.One, UpTo),
             new CommandSpec("BAG.AT", 3, CommandFlags.ReadOnly, KeySpec.One, At),
             new CommandSpec("BAG.RANK", 3, CommandFlags.ReadOnly, KeySpec.One, Rank),
-            new CommandSpec("BAG.FIRST", 2, CommandFlags.Write, KeySpec.One, TakeFirst),
-            new CommandSpec("BAG.LAST", -2, CommandFlags.Write | CommandFlags.Fast, KeySpec.One, TakeLast).Routed(CommandRouting.Always),
+            new CommandSpec("BAG.FIRST", 2, CommandFlags.Write, KeySpec.One, TakeFirst).Plain(),
+            new CommandSpec("BAG.LAST", -2, CommandFlags.Write | CommandFlags.Fast, KeySpec.One, TakeLast),
             new CommandSpec("BAG.TAKE", -3, CommandFlags.Write | CommandFlags.Blocking, KeySpec.Range(1, -2), Take)
                 .Routed(CommandRouting.FirstWithSome));
         if (_kind.Order == ElementOrder.ByHash)

@@ -25,13 +25,14 @@ internal sealed class RoutingRules(RoutingSettings settings)
     /// <summary>Whether some calls of a command need other nodes before they run.</summary>
     public bool MayRoute(CommandSpec command) =>
         CountsAcknowledgements(command) || RunsOnEveryNode(command) || command.Preparation is not null ||
-        (command.Routing is { IsCounter: true } ? settings.RoutesCounters
-            : settings.RoutesDestructive && (command.Routing is not null || command.Name == "EXEC"));
+        (settings.RoutesCounters && command.Routing is { IsCounter: true }) ||
+        (settings.RoutesDestructive && (command.Routing is not null || command.Name == "EXEC"));
 
     /// <summary>Whether a single command needs a coordinator.</summary>
     public bool IsCoordinated(in Call call) => call.Command.Routing is { } routing &&
-        (routing.IsCounter ? settings.IsCounterRouted(call.Args[call.Command.Keys.First]) : settings.RoutesDestructive) &&
-        routing.AppliesTo(call.Args);
+        routing.AppliesTo(call.Args) && (routing.OnlyCounts(call.Args)
+            ? settings.IsCounterRouted(call.Args[call.Command.Keys.First])
+            : settings.RoutesDestructive);
 
     /// <summary>Whether, when sharded, a distributed lock serializes a coordinated call on any node of the region.</summary>
     public bool TakesLock(in Call call) => PartitionsOf(call) is { Count: > 1, OfGlobalKey: null } && (call.Transaction is not null ||

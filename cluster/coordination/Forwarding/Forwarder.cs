@@ -114,7 +114,8 @@ internal sealed class Forwarder(RoutingContext context, Coordinators coordinator
         Task? all = null;
         for (int i = 0; i < call.Count; i++)
         {
-            if (call[i].Command.Routing is { IsCounter: true })
+            if (call[i].Command.Routing is { } routing && routing.AppliesTo(call[i].Args) &&
+                routing.OnlyCounts(call[i].Args))
             {
                 all = Work.Both(all, Keyspace.WhenCopied(StoredKeyOf(session, call[i])));
             }

@@ -22,7 +22,8 @@ public sealed class MigrationModule(IKeyspaceCalls keyspace, IBackgroundTasks ta
     public void Register(IModuleRegistry registry) => registry.AddCommands(
         "generic",
         Row("MIGRATE", -6, Write | MovableKeys | Dangerous | NoMulti | NoScript, Keys, Migrate, "2.6.0",
-            "O(N) where N is the size of the values.", "Moves or copies keys to another server.", "nondeterministic_output"));
+            "O(N) where N is the size of the values.", "Moves or copies keys to another server.", "nondeterministic_output")
+            .Plain());
 
     private Reply Migrate(in CommandCall call)
     {

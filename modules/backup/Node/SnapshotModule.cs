@@ -50,7 +50,7 @@ public sealed class SnapshotModule(
         Row("SNAPSHOT|ADDMAPS", 3, Flags, Later(AddMapsAsync), Since, "O(N) where N is the size of the shared maps.", "Adds missing functions, users and settings."),
         Row("SNAPSHOT|TYPES", 2, Flags, ListTypes, Since, "O(1)", "Lists the key types of the loaded modules."),
         Row("SNAPSHOT|LOAD", 5, Flags | Write | DenyOom, KeySpec.Range(2, 2).Used(KeyUse.RW | KeyUse.Update), Load, Since,
-            "O(N) where N is the number of records.", "Adds records from a backup to a key."),
+            "O(N) where N is the number of records.", "Adds records from a backup to a key.").Plain(),
         Row("SNAPSHOT|DONE", 3, Flags, Later(NoteDoneAsync), Since, "O(1)", "Records the time of a complete backup."),
         Row("SNAPSHOT|HELP", 2, Loading | Stale, HelpText.For("SNAPSHOT",
             ("INFO", "Describe this node. These subcommands are for marekvs backup and marekvs restore."),

@@ -41,7 +41,10 @@ internal static class BudgetCommands
             Row("BG.TOPUP", 3, Write, Updates, write, Since, ByNodes,
                 "Raises the capacity of a budget."),
         ];
-        registry.AddCommands("budget", [.. commands.Select(static command => command.InCategories("budget"))]);
+
+        // Each node spends its own share, so no coordinator is needed.
+        registry.AddCommands(
+            "budget", [.. commands.Select(static command => command.InCategories("budget").Plain())]);
     }
 
     private delegate Reply Handler(BudgetNode node, in CommandCall call);

@@ -26,7 +26,7 @@ internal static class SuggestionCommands
         CommandSpec[] commands =
         [
             Row("FT.SUGADD", -4, Write | DenyOom, KeySpec.One.Used(RW | Update), Add, Since, Lookup,
-                "Adds a suggestion to an autocomplete dictionary."),
+                "Adds a suggestion to an autocomplete dictionary.").Plain(),
             Row("FT.SUGDEL", 3, Write, KeySpec.One.Used(RW | Delete), Remove, Since, Lookup,
                 "Removes a suggestion from an autocomplete dictionary."),
             Row("FT.SUGGET", -3, ReadOnly, KeySpec.One.Used(RO | Access), Get, Since, "O(M) where M is the number of suggestions that match.",

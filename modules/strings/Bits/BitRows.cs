@@ -25,11 +25,11 @@ internal static class BitRows
             "Reads integers of any width within a string."),
         Row("BITOP", -4, Write | DenyOom, Stores, BitCombinations.Store, "2.6.0",
             "O(N) where N is the length of the longest string.",
-            "Combines the bits of strings and stores the result."),
+            "Combines the bits of strings and stores the result.").Plain(),
         Row("BITPOS", -3, ReadOnly, KeySpec.One, BitReads.Find, "2.8.7", "O(N) where N is the length of the string.",
             "Finds the first bit that is set, or that is not, in a string."),
         Row("GETBIT", 3, ReadOnly | Fast, KeySpec.One, BitReads.Get, "2.2.0", "O(1)",
             "Returns a bit of a string."),
         Row("SETBIT", 4, Write | DenyOom, Changes, BitWrites.Set, "2.2.0", "O(1)",
-            "Sets or clears a bit of a string, growing it as needed, and returns what it was.").Routed());
+            "Sets or clears a bit of a string, growing it as needed, and returns what it was."));
 }

@@ -20,7 +20,8 @@ internal static class GeoRows
         "geo",
         Row("GEOADD", -5, Write | DenyOom, KeySpec.One.Used(RW | Update), GeoMembers.Add, "3.2.0",
             "O(log(N)) for each location added, where N is the number of locations there are.",
-            "Adds locations to a sorted set or moves them; creates it when absent.").Blind(AddOptions.IsBlindForPlaces),
+            "Adds locations to a sorted set or moves them; creates it when absent.")
+            .Plain(AddOptions.IsPlainForPlaces).Blind(AddOptions.IsBlindForPlaces),
         Row("GEODIST", -4, ReadOnly, KeySpec.One, GeoMembers.Distance, "3.2.0", "O(1)",
             "Returns the distance between two locations."),
         Row("GEOHASH", -2, ReadOnly, KeySpec.One, GeoMembers.Hashes, "3.2.0", "O(1) for each location.",
@@ -28,9 +29,9 @@ internal static class GeoRows
         Row("GEOPOS", -2, ReadOnly, KeySpec.One, GeoMembers.Positions, "3.2.0", "O(1) for each location.",
             "Returns the longitude and latitude of locations."),
         Row("GEORADIUS", -6, Write | DenyOom | MovableKeys, PointMayStore, GeoSearches.AroundPoint, "3.2.0", Search,
-            "Finds locations within a distance of a point, and returns or stores them."),
+            "Finds locations within a distance of a point, and returns or stores them.").Plain(),
         Row("GEORADIUSBYMEMBER", -5, Write | DenyOom | MovableKeys, MemberMayStore, GeoSearches.AroundMember, "3.2.0", Search,
-            "Finds locations within a distance of another, and returns or stores them."),
+            "Finds locations within a distance of another, and returns or stores them.").Plain(),
         Row("GEORADIUSBYMEMBER_RO", -5, ReadOnly, KeySpec.One, GeoSearches.AroundMemberReadOnly, "3.2.10", Search,
             "Finds locations within a distance of another."),
         Row("GEORADIUS_RO", -6, ReadOnly, KeySpec.One, GeoSearches.AroundPointReadOnly, "3.2.10", Search,
@@ -39,5 +40,5 @@ internal static class GeoRows
             "Finds locations in a circle, a box or a polygon."),
         Row("GEOSEARCHSTORE", -8, Write | DenyOom, KeySpec.Range(1, 2).Used(OW | Update, RO | Access),
             GeoSearches.Store, "6.2.0", Search,
-            "Stores the locations in a circle, a box or a polygon."));
+            "Stores the locations in a circle, a box or a polygon.").Plain());
 }
