@@ -491,6 +491,9 @@ public static class Limits
     /// <summary>How long a call waits for a handoff: less than its sender waits, so that it is not left in doubt.</summary>
     public const int HandoffMillisecondsMax = 8000;
 
+    /// <summary>How long a coordinator lock may wait to be granted, and how long it then lasts at most.</summary>
+    public const int CoordinatorLockMillisecondsMax = 5000;
+
     /// <summary>Bytes of a name, and of a value that is read, up to which another node's key is used without a copy.</summary>
     public const int GlancedBytesMax = 16 * 1024;
 

@@ -1,4 +1,5 @@
 using Marekvs.Abstractions.Cluster;
+using Marekvs.Abstractions.Commands;
 using Marekvs.Storage.Engine;
 
 namespace Marekvs.Cluster.Coordination;
@@ -14,6 +15,7 @@ internal sealed class CallRouter : IDisposable
     private readonly PeerExecutor _executor;
     private readonly Coordinators _coordinators;
     private readonly Forwarder _forwarder;
+    private readonly Locker _locker;
 
     /// <summary>Starts routing.</summary>
     /// <param name="executor">Serves the peers.</param>
@@ -23,6 +25,7 @@ internal sealed class CallRouter : IDisposable
     {
         (_context, _rules, _executor, _coordinators) = (executor.Context, executor.Context.Rules, executor, coordinators);
         _forwarder = new Forwarder(_context, coordinators);
+        _locker = new Locker(_context, coordinators, _forwarder);
         Action follow = coordinators.Follow + peersChanged;
         coordinators.Router.OnOwnersChange(follow);
         follow();
@@ -47,8 +50,7 @@ internal sealed class CallRouter : IDisposable
             return Broadcast(client, call);
         }
 
-        if ((call.Transaction is null ? _rules.IsCoordinated(call) : _rules.Settings.RoutesDestructive && !client.IsPinned) &&
-            Coordinate(client, call, input) == Route.Wait)
+        if (client.Lock is not { IsExclusive: true } && Order(client, call, input) == Route.Wait)
         {
             return Route.Wait;
         }
@@ -129,14 +131,23 @@ internal sealed class CallRouter : IDisposable
 
     public void Dispose() => _coordinators.Dispose();
 
-    private Route Coordinate(ClientRouting client, in Call call, ReadOnlySpan<byte> input)
+    private Route Order(ClientRouting client, in Call call, ReadOnlySpan<byte> input)
     {
-        CallPartitions readSet = _rules.ReadSetOf(call);
-        if (call.Transaction is { } transaction &&
-            (readSet.IsEmpty || !TransactionParts.MayGo(transaction, _context.Keyspace.UsesFences && readSet.OfGlobalKey is null)))
+        if (call.Transaction is null)
         {
-            return Route.RunHere;
+            return _rules.IsCoordinated(call) ? Coordinate(client, call, _rules.ReadSetOf(call), input)
+                : _rules.IsPlainDelete(call) ? _locker.OrderDeletes(client, call, input)
+                : Route.RunHere;
         }
+
+        return !_rules.Settings.RoutesDestructive ? Route.RunHere
+            : _rules.ReadSetOf(call) is { IsEmpty: false } readSet ? Coordinate(client, call, readSet, input)
+            : _locker.OrderDeletes(client, call, input);
+    }
+
+    private Route Coordinate(ClientRouting client, in Call call, CallPartitions readSet, ReadOnlySpan<byte> input)
+    {
+        
 
         client.Begin(_context.Time);
         Destination destination = _coordinators.DestinationOf(readSet);
@@ -177,15 +188,15 @@ internal sealed class CallRouter : IDisposable
             ushort node = _coordinators.CoordinatorOf(destination);
             if (node == _coordinators.Self)
             {
-                return _coordinators.TryEnter(client.Guard, destination, readSet, out Destination missing)
-                    ? Route.RunHere
-                    : client.Await(PendingCall.AfterHandoff(_coordinators.WhenHeld(missing)));
+                return RunAsCoordinator(client, call, destination, readSet);
             }
 
             node = node == refusals?.Excluded ? _coordinators.CoordinatorOf(destination, except: node) : node;
             if (node != 0 && node != _coordinators.Self)
             {
-                return _forwarder.Send(client, call, node, destination, input);
+                return !CanForward(client, call, readSet) ? RunForCoordinator(client, call, node, destination, readSet)
+                    : MustLockFirst(client, call, node) ? Route.Wait
+                    : _forwarder.Send(client, call, node, destination, input);
             }
         }
 
@@ -197,6 +208,46 @@ internal sealed class CallRouter : IDisposable
 
         client.Guard.Enter(readSet);
         return Route.RunHere;
+    }
+
+    private Route RunAsCoordinator(ClientRouting client, in Call call, Destination role, in CallPartitions readSet) =>
+        MustLockFirst(client, call, _coordinators.Self) ? Route.Wait
+        : !_coordinators.TryEnter(client.Guard, role, readSet, out Destination missing)
+            ? client.Await(PendingCall.AfterHandoff(_coordinators.WhenHeld(missing)))
+        : _coordinators.Admit(client.Guard, call) is { } unlocked ? client.Await(PendingCall.After(unlocked))
+        : Route.RunHere;
+
+    /// <summary>Starts to lock the keys of other coordinators that a coordinated transaction deletes.</summary>
+    private bool MustLockFirst(ClientRouting client, in Call call, ushort runsAt) =>
+        call.Transaction is not null && !TakesLock(call) &&
+        _locker.LockDeletedKeys(client, call, runsAt, input: default, out _) == Route.Wait;
+
+    private bool CanForward(ClientRouting client, in Call call, in CallPartitions readSet) =>
+        call.Transaction is { } transaction
+            ? !client.IsPinned && TransactionParts.MayGo(transaction, UsesDistributedLock(readSet))
+            : !call.Command.Has(CommandFlags.UsesSessionState);
+
+    private bool UsesDistributedLock(in CallPartitions readSet) =>
+        _context.Keyspace.UsesFences && readSet.OfGlobalKey is null;
+
+    /// <summary>Runs a call here that depends on its connection or this node. When sharded, the engine takes a
+    /// distributed lock for such a transaction.</summary>
+    private Route RunForCoordinator(
+        ClientRouting client, in Call call, ushort node, Destination role, in CallPartitions readSet) =>
+        call.Transaction is not null && UsesDistributedLock(readSet)
+            ? Route.RunHere
+            : client.Await(PendingCall.AfterHandoff(LockAsync(client, node, role, readSet, _rules.PartitionsOf(call))));
+
+    private async Task<HandoffResult> LockAsync(
+        ClientRouting client, ushort node, Destination role, CallPartitions readSet, CallPartitions partitions)
+    {
+        HandoffResult result = await _locker.AcquireExclusiveAsync(client, node, role, partitions);
+        if (result == HandoffResult.Unavailable)
+        {
+            await CountRefusalAsync(client, node, _coordinators.AgreeAsync(node, role, readSet));
+        }
+
+        return result;
     }
 
     private DividedPop? TryDivide(ClientRouting client, in Call call, in CallPartitions readSet)

@@ -278,7 +278,7 @@ internal sealed class Dispatcher
             if (outcome == ExecuteOutcome.Parked)
             {
                 session.Tally.Pause(_time.GetTimestamp());
-                session.Guard.Park();
+                session.Routing.Park();
                 if (session.Ticket.IsBlocked && _clients.Monitors.HasAny && IsToBeShown(session, entry))
                 {
                     _clients.Monitors.Show(session, args);

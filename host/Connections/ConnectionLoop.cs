@@ -127,6 +127,7 @@ internal sealed class ConnectionLoop
 
             _session.Routing.Pending?.Stop(CallStop.Abandon);
             _session.Routing.End();
+            _session.Routing.Unlock();
             _session.EndWait();
             _session.Ticket.EndStream();
             _session.Transaction.End();
@@ -190,9 +191,13 @@ internal sealed class ConnectionLoop
         while (true)
         {
             // A command that has waited for its turn runs whatever its client does: others wait behind it.
-            if (_output.IsFull && _unfinished == Step.Next && !await WaitForClientAsync())
+            if (_output.IsFull && _unfinished == Step.Next)
             {
-                return Step.Close;
+                _session.Routing.Unlock();
+                if (!await WaitForClientAsync())
+                {
+                    return Step.Close;
+                }
             }
 
             Step step = RunBurst();

@@ -339,7 +339,8 @@ internal static class SettingTable
     public static readonly Setting<bool> RoutesDestructive = new(
         "routing.destructive", "MAREKVS_ROUTING_DESTRUCTIVE", "owner", OneOf(("owner", true), ("local", false)),
         "Where pops, conditional writes and other read-modify-write commands run: owner (on the key's coordinator, " +
-        "so that all nodes give consistent results) or local (on the node that receives them).");
+        "so that all nodes give consistent results) or local (on the node that receives them; " +
+        "deletes then take no lock at the coordinator).");
 
     public static readonly Setting<IReadOnlyList<string>> RoutedCounters = new(
         "routing.counters", "MAREKVS_ROUTING_COUNTERS", CounterNames.All, CounterNames.Shape,
@@ -349,7 +350,7 @@ internal static class SettingTable
     public static readonly Setting<IReadOnlyList<string>> GlobalPrefixes = new(
         "routing.global", "MAREKVS_ROUTING_GLOBAL", "", Names,
         "Prefixes of keys that have one coordinator for all regions, such as locks that must be unique everywhere. " +
-        "Read-modify-write commands on them may wait for another region.");
+        "Read-modify-write commands and deletes on them may wait for another region.");
 
     public static readonly Setting<bool> LeadsAsOne = new(
         "routing.leads", "MAREKVS_ROUTING_LEADS", "auto", OneOf(("auto", true), ("spread", false)),

@@ -126,7 +126,7 @@ internal sealed class RoutedClient : IRoutedSession
             ExecuteOutcome outcome = Execute(request.Call);
             if (outcome == ExecuteOutcome.Parked)
             {
-                Guard.Park();
+                _routing.Park();
                 await Ticket.WhenReady();
                 if (Ticket.IsBlocked && (route = _host.Router.Begin(_routing, request.Call)) == Route.Wait)
                 {

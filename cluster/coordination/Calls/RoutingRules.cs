@@ -26,13 +26,17 @@ internal sealed class RoutingRules(RoutingSettings settings)
     public bool MayRoute(CommandSpec command) =>
         CountsAcknowledgements(command) || RunsOnEveryNode(command) || command.Preparation is not null ||
         (settings.RoutesCounters && command.Routing is { IsCounter: true }) ||
-        (settings.RoutesDestructive && (command.Routing is not null || command.Name == "EXEC"));
+        (settings.RoutesDestructive && (command.Routing is not null || DeletesKeys(command) || command.Name == "EXEC"));
 
     /// <summary>Whether a single command needs a coordinator.</summary>
     public bool IsCoordinated(in Call call) => call.Command.Routing is { } routing &&
         routing.AppliesTo(call.Args) && (routing.OnlyCounts(call.Args)
             ? settings.IsCounterRouted(call.Args[call.Command.Keys.First])
             : settings.RoutesDestructive);
+
+    /// <summary>Whether a single command is a delete such as DEL, which needs a lock on its keys.</summary>
+    public bool IsPlainDelete(in Call call) =>
+        settings.RoutesDestructive && DeletesKeys(call.Command) && !IsCoordinated(call);
 
     /// <summary>Whether, when sharded, a distributed lock serializes a coordinated call on any node of the region.</summary>
     public bool TakesLock(in Call call) => PartitionsOf(call) is { Count: > 1, OfGlobalKey: null } && (call.Transaction is not null ||
@@ -101,6 +105,9 @@ internal sealed class RoutingRules(RoutingSettings settings)
         var keys = new List<int>();
         return call.Command.Keys.TryFind(call.Args, keys) ? keys : [];
     }
+
+    private static bool DeletesKeys(CommandSpec command) =>
+        command.OnlyDeletes && !command.Has(CommandFlags.WholeKeyspace);
 
     /// <summary>Most commands, such as LMOVE, take from their first key.</summary>
     private void AddReadSet(in Call call, ref CallPartitions partitions)

@@ -53,6 +53,9 @@ internal sealed class ClientRouting(IRoutedSession session)
     /// <summary>What WAIT or WAITAOF has counted at other nodes; null if it asks none.</summary>
     public AcknowledgementCount? Acknowledgements { get; set; }
 
+    /// <summary>The coordinator lock under which the call runs; null if there is none.</summary>
+    public ClientLock? Lock { get; set; }
+
     /// <summary>The client's newest write at each other node; null if there is none.</summary>
     public Dictionary<ushort, RemoteWrite>? Writes { get; set; }
 
@@ -78,6 +81,28 @@ internal sealed class ClientRouting(IRoutedSession session)
             (Refusals, Acknowledgements) = (null, null);
             _hasBegun = UsesUndeclaredKeys = LacksGlobal = IsPrepared = IsPinned = false;
         }
+
+        if (Lock is not null && --Lock.Commands == 0)
+        {
+            Unlock();
+        }
+    }
+
+    /// <summary>The engine has parked the call. A blocked one keeps no lock, and is routed again when woken.</summary>
+    public void Park()
+    {
+        _guard.Park();
+        if (_ticket.IsBlocked)
+        {
+            Unlock();
+        }
+    }
+
+    /// <summary>Releases the lock, if any. Later deletes that it covered take another.</summary>
+    public void Unlock()
+    {
+        Lock?.Release();
+        Lock = null;
     }
 
     public Route Await(IRoutedCall step, Destination? destination = null)

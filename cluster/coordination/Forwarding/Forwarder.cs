@@ -45,7 +45,7 @@ internal sealed class Forwarder(RoutingContext context, Coordinators coordinator
             IsTransaction = call.Transaction is not null,
             RaisesFence = destination.Role == Role.PartitionCoordinator && partitions.IsSeveral && Keyspace.UsesFences,
         };
-        return client.Await(PendingCall.Send(coordinators.Router, node, request, cached), destination);
+        return client.Await(PendingCall.Send(coordinators.Router, node, AfterGrants(request, client), cached), destination);
     }
 
     /// <summary>The client's part of a request; see <see cref="WriteDependencies.Before"/>.</summary>
@@ -96,8 +96,17 @@ internal sealed class Forwarder(RoutingContext context, Coordinators coordinator
         return node == coordinators.Self ? (ushort)0 : node;
     }
 
-    private static bool CanBatch(CommandSpec command) => RoutingRules.HasOneKey(command) &&
+    public static bool CanBatch(CommandSpec command) => RoutingRules.HasOneKey(command) &&
         command.Has(CommandFlags.Write | CommandFlags.ReadOnly) && !command.Has(CommandFlags.Blocking | CommandFlags.RunsCommands);
+
+    /// <summary>A delete must see what the coordinators of its keys wrote before they granted its lock.</summary>
+    private RoutedCommand AfterGrants(RoutedCommand request, ClientRouting client) => client.Lock is not { } held
+        ? request
+        : request with
+        {
+            After = Math.Max(request.After, held.Grants.Find(grant => grant.Node == coordinators.Self).Position),
+            AfterOthers = [.. request.AfterOthers, .. held.Grants.Where(grant => grant.Node != coordinators.Self)],
+        };
 
     private static byte[] Encode(IRoutedSession session, in Call call, Destination destination)
     {

@@ -36,6 +36,8 @@ internal sealed class Coordinators : IHandoffNode, IDisposable
         _policyKey = Encoding.UTF8.GetBytes(region.Length == 0 ? "lead" : $"lead:{region}");
         IsInNamedRegion = region.Length > 0;
         _protocol = new HandoffProtocol(this, context.Logger);
+        Locks = new LockTable(
+            context.Time, node => node == Self || router.Peers.Contains(node), () => DrainCalls(PartitionSet.All));
         _timer = context.Time.CreateTimer(_ => Run(Tick), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         policies.OnChange(ReadPolicy);
         ReadPolicy();
@@ -44,6 +46,8 @@ internal sealed class Coordinators : IHandoffNode, IDisposable
     public ushort Self { get; }
 
     public ICommandRouter Router { get; }
+
+    public LockTable Locks { get; }
 
     public bool IsInNamedRegion { get; }
 
@@ -106,6 +110,14 @@ internal sealed class Coordinators : IHandoffNode, IDisposable
         return false;
     }
 
+    /// <summary>Admits a call that has entered its guard, unless its keys are locked.</summary>
+    /// <inheritdoc cref="LockTable.Admit"/>
+    public Task? Admit(CallGuard guard, in Call call)
+    {
+        guard.Use(call);
+        return Locks.Admit(guard);
+    }
+
     /// <summary>A script outside the global coordinator must keep to its declared partition, if it could be sent there instead.</summary>
     public CallPartitions? ConfinementOf(in Call call, Destination destination, in CallPartitions readSet) =>
         call.IsScript && destination.Role == Role.PartitionCoordinator && !readSet.IsSeveral && CanUseGlobal ? readSet : null;
@@ -146,10 +158,28 @@ internal sealed class Coordinators : IHandoffNode, IDisposable
 
     public Task<HandoffReply> AnswerAsync(HandoffRequest request) => Await<HandoffReply>((reply, now) => _protocol.Receive(request, reply, now));
 
+    /// <summary>Grants or releases a peer's lock. A shared one needs no role: it can only delay calls.</summary>
+    public async Task<HandoffResult> AnswerAsync(LockRequest request)
+    {
+        if (request.Role is { } role)
+        {
+            return await LockExclusivelyAsync(request.Id, role);
+        }
+
+        if (request.Stripes is not null)
+        {
+            return await Locks.Acquire(request.Id, request.Stripes);
+        }
+
+        Locks.Release(request.Id);
+        return HandoffResult.Done;
+    }
+
     public IReadOnlyList<ushort> PeersOf(Role role) => role == Role.CrossRegionCoordinator ? Router.Peers : Router.RegionPeers;
 
     public void Dispose()
     {
+        Locks.Dispose();
         lock (_lock)
         {
             _isDisposed = true;
@@ -165,9 +195,9 @@ internal sealed class Coordinators : IHandoffNode, IDisposable
 
     Func<bool> IHandoffNode.Drain(PartitionSet partitions)
     {
-        Interlocked.MemoryBarrierProcessWide();
-        List<Func<bool>> calls = [.. Guards.Select(guard => guard.Watch(partitions)).OfType<Func<bool>>()];
-        return () => calls.TrueForAll(static hasEnded => hasEnded());
+        Func<bool> haveEnded = DrainCalls(partitions);
+        Func<bool> isUnlocked = Locks.WatchExclusive();
+        return () => haveEnded() && isUnlocked();
     }
 
     void IHandoffNode.Reroute()
@@ -176,6 +206,33 @@ internal sealed class Coordinators : IHandoffNode, IDisposable
         {
             guard.Wake();
         }
+    }
+
+    private Func<bool> DrainCalls(PartitionSet partitions)
+    {
+        Interlocked.MemoryBarrierProcessWide();
+        List<Func<bool>> calls = [.. Guards.Select(guard => guard.Watch(partitions)).OfType<Func<bool>>()];
+        return () => calls.TrueForAll(static hasEnded => hasEnded());
+    }
+
+    private async Task<HandoffResult> LockExclusivelyAsync(LockId id, Destination role)
+    {
+        // If only one of the two nodes knows of the global coordinator, both do after this.
+        bool isGlobal = role.Role == Role.GlobalCoordinator || (role.Role == Role.PartitionCoordinator && IsGlobal);
+        if ((isGlobal && await WhenGlobal() == HandoffResult.TimedOut) || await WhenHeld(role) == HandoffResult.TimedOut)
+        {
+            return HandoffResult.TimedOut;
+        }
+
+        // As for a call, the lock is visible to a handoff before the role is checked.
+        HandoffResult result = _protocol.Holds(role) ? await Locks.Acquire(id, stripes: null) : HandoffResult.Unavailable;
+        if (result == HandoffResult.Done && !_protocol.Holds(role))
+        {
+            Locks.Release(id);
+            return HandoffResult.Unavailable;
+        }
+
+        return result;
     }
 
     private Task<T> Await<T>(Action<Action<T>, long> begin)

@@ -220,7 +220,7 @@ internal sealed class PeerExecution : IExecution, IRoutedSession, IThreadPoolWor
         }
     }
 
-    /// <summary>Waits until this node holds the role that the call needs, and enters the guard.</summary>
+    /// <summary>Waits until this node holds the call's role and its keys are not locked, and enters the guard.</summary>
     private async ValueTask<HandoffResult> AdmitAsync(Coordinators coordinators)
     {
         Destination addressed = _call.Destination!.Value;
@@ -247,6 +247,12 @@ internal sealed class PeerExecution : IExecution, IRoutedSession, IThreadPoolWor
 
             if (coordinators.TryEnter(Guard, role, _readSet, out Destination missing))
             {
+                if (coordinators.Admit(Guard, _call.Call) is { } unlocked)
+                {
+                    await unlocked;
+                    continue;
+                }
+
                 Guard.Confinement = coordinators.ConfinementOf(_call.Call, role, _readSet);
                 return HandoffResult.Done;
             }

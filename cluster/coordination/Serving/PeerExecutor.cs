@@ -15,7 +15,11 @@ internal sealed class PeerExecutor : ICommandExecutor
     /// <param name="context">The node.</param>
     /// <param name="questions">Answer the requests that are not about handoff.</param>
     public PeerExecutor(RoutingContext context, params IPeerQuestions[] questions) =>
-        (Context, _questions) = (context, [.. questions, .. HandoffProtocol.Roles.Select(role => new HandoffQuestions(role, this))]);
+        (Context, _questions) = (context,
+        [
+            new LockQuestions(this), .. questions,
+            .. HandoffProtocol.Roles.Select(role => new HandoffQuestions(role, this)),
+        ]);
 
     public RoutingContext Context { get; }
 
@@ -126,6 +130,16 @@ internal sealed class PeerExecutor : ICommandExecutor
         public void Stop(CallStop how)
         {
         }
+    }
+
+    private sealed class LockQuestions(PeerExecutor executor) : IPeerQuestions
+    {
+        public string Name => LockMessages.Name;
+
+        public async Task<byte[]?> AnswerAsync(IReadOnlyList<byte[]> arguments) =>
+            executor._coordinators is { } coordinators && LockMessages.TryRead(arguments) is { } request
+                ? [(byte)await coordinators.AnswerAsync(request)]
+                : null;
     }
 
     /// <summary>A node that is still starting answers no, so that it is asked again.</summary>

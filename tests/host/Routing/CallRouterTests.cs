@@ -366,12 +366,41 @@ public sealed class CallRouterTests
     [DataRow("WATCH j\r\nMULTI\r\nBAG.TAKE k 0\r\nEXEC\r\n", "*1\r\n*-1\r\n", DisplayName = "watched elsewhere")]
     [DataRow("WATCH k\r\nBAG.PUT k a v\r\nMULTI\r\nBAG.PUT k b v\r\nEXEC\r\n", "*-1\r\n", DisplayName = "has changed")]
     [DataRow("MULTI\r\nBAG.PUT k a v\r\nPROBE.SIZE j\r\nEXEC\r\n", "*2\r\n:1\r\n:0\r\n", DisplayName = "nothing routed")]
-    [DataRow("MULTI\r\nUNWATCH\r\nBAG.TAKE k 0\r\nEXEC\r\n", "*2\r\n+OK\r\n*-1\r\n", DisplayName = "first changes its connection")]
     public async Task Transaction_OfOtherKinds_RunsHere(string commands, string reply)
     {
         await using NodeRunner node = new(_router);
         Assert.EndsWith(reply, await node.ConverseAsync(commands));
         Assert.IsEmpty(_router.Calls);
+    }
+
+    [TestMethod]
+    [DataRow("CLIENT SETNAME n")]
+    [DataRow("UNWATCH")]
+    public async Task Transaction_ThatFirstChangesItsConnection_RunsHere_WhileItsCoordinatorIsLocked(string first)
+    {
+        await using NodeRunner node = new(_router);
+        await using NodeRunner owner = new(new FakeRouter { Owners = [1] });
+        await owner.ConverseAsync("BAG.PUT j a v\r\n");
+        MemoryConnection client = node.Connect();
+        await client.SendAsync($"BAG.PUT k a v\r\nMULTI\r\n{first}\r\nBAG.TAKE k 0\r\nEXEC\r\n");
+        await RelayAsync(0);
+        const string Expected = ":1\r\n+OK\r\n+QUEUED\r\n+QUEUED\r\n*2\r\n+OK\r\n$1\r\na\r\n";
+        Assert.AreEqual(Expected, await client.ReceiveAsync(Expected.Length));
+        Assert.AreEqual(node.Keyspace.Statistics.JournalBytes, _router.Calls[1].Command.After);
+
+        MemoryConnection other = owner.Connect();
+        await other.SendAsync("BAG.TAKE j 0\r\n");
+        Assert.AreEqual(":1\r\n", await owner.ConverseAsync("PROBE.SIZE j\r\n"));
+        await RelayAsync(1);
+        Assert.AreEqual("$1\r\na\r\n", await other.ReceiveAsync(7));
+
+        async Task RelayAsync(int index)
+        {
+            await WaitForAsync(() => _router.Calls.Count > index);
+            var listener = new ExecutionListener();
+            owner.Executor.Start(_router.Calls[index].Command, listener);
+            _router.Calls[index].Answer((await listener.WhenEnded).Reply!);
+        }
     }
 
     /// <summary>What was watched travels as a hash of its content, which the owner compares with its own.</summary>

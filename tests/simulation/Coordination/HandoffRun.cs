@@ -123,7 +123,7 @@ internal sealed class HandoffRun : IDisposable
         (string tag, string other) = (_tags[_random.Next(_tags.Length)], _tags[_random.Next(_tags.Length)]);
         string mutex = $"{tag}lock{_cluster.Now / 100}";
         string number(ReplyText reply) => $"{tag}n {reply.Number}";
-        return _random.Next(_spansCoordinators ? 10 : 7) switch
+        return _random.Next(_spansCoordinators ? 12 : 9) switch
         {
             0 => ([$"INCR {tag}n"], number),
             1 => ([$"INCR {tag}n", $"INCR {tag}n"], number),
@@ -132,8 +132,10 @@ internal sealed class HandoffRun : IDisposable
             4 => ([$"RPUSH {tag}q job{_jobs++} job{_jobs++}"], static _ => null),
             5 => ([$"LPOP {tag}q"], static reply => reply.Text),
             6 => ([$"BLPOP {other}q {tag}q 0.2"], static reply => reply.Texts.LastOrDefault()),
-            7 => ([$"EVAL \"{NextOfTwo}\" 2 {other}x {tag}n"], number),
-            8 => ([$"EVAL \"{NextUndeclared} -- {Interlocked.Increment(ref _scripts)}\" 1 {other}x {tag}n"], number),
+            7 => (["MULTI", "SCRIPT LOAD return", $"INCR {tag}n", "EXEC"], reply => number(reply.Parts[1])),
+            8 => ([$"DEL {other}x {tag}x"], static _ => null),
+            9 => ([$"EVAL \"{NextOfTwo}\" 2 {other}x {tag}n"], number),
+            10 => ([$"EVAL \"{NextUndeclared} -- {Interlocked.Increment(ref _scripts)}\" 1 {other}x {tag}n"], number),
             _ => (["MULTI", $"INCR {other}x", $"LPOP {tag}q", "EXEC"], static reply => reply.Parts[1].Text),
         };
     }

@@ -1,7 +1,6 @@
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Cluster.Gossip.Reads;
-using Marekvs.Cluster.Gossip.Wire;
 using Marekvs.Simulation.Tests.Ownership;
 using Marekvs.Testing;
 
@@ -61,8 +60,7 @@ public sealed class LongForwardedCallTests : IDisposable
     public void Delete_IsInDoubt_WhenItsNodeHangs()
     {
         StartDelete("HSET");
-        _cluster.Hang(_cluster.Nodes.Single(
-            node => _cluster.Network.Traffic.Messages(flow => flow.Kind == MessageKind.RoutedRequest && flow.To == node.Number) > 0));
+        _cluster.Hang(_cluster.Nodes.Single(node => node.Routing.Protocol.Runs.Count > 0));
         Assert.IsTrue(_cluster.RunUntil(() => _client.IsIdle, 11_000));
         Assert.StartsWith("-INDOUBT", _client.Reply.Text);
     }
@@ -80,7 +78,6 @@ public sealed class LongForwardedCallTests : IDisposable
         }
 
         _cluster.Run(500);
-        _cluster.Network.Traffic.Clear();
         _client.Send([$"DEL {string.Join(' ', _keys)}"]);
         _cluster.Run(20_000);
         Assert.IsFalse(_client.IsIdle, _client.Replies.FirstOrDefault()?.Text);
