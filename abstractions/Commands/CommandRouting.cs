@@ -43,8 +43,8 @@ public sealed class CommandRouting
 
     /// <summary>As <see cref="Counter"/>, of a command that does so only when its arguments say it.</summary>
     /// <param name="test">Tells such calls.</param>
-    /// <param name="isConditional">Selects the calls with a condition, which are coordinated whether or not the operator
-    /// has chosen their counter.</param>
+    /// <param name="isConditional">Selects the calls with a condition, which are coordinated whether or not the
+    /// operator has chosen their counter.</param>
     public static CommandRouting CounterWhen(RoutingTest test, RoutingTest isConditional) =>
         new(test, isCounter: true, isConditional);
 
@@ -69,5 +69,6 @@ public sealed class CommandRouting
     public bool OnlyCounts(CommandArgs args) => IsCounter && _condition?.Invoke(args) != true;
 
     /// <summary>The calls that are not plain; null if all are.</summary>
-    internal static CommandRouting? Unless(RoutingTest? isPlain) => isPlain is null ? null : new(args => !isPlain(args));
+    internal static CommandRouting? Unless(RoutingTest? isPlain) =>
+        isPlain is null ? null : new(args => !isPlain(args));
 }

@@ -110,8 +110,8 @@ public sealed class CommandSpec
     public CommandSpec Routed(CommandRouting? routing = null) =>
         With(row => (row.Routing, row._declaresRouting) = (routing ?? CommandRouting.Always, true));
 
-    /// <summary>The same descriptor for a plain write, which runs on the client's node without a coordinator. Concurrent
-    /// calls on different nodes must merge correctly, and each reply reflects only its node.</summary>
+    /// <summary>The same descriptor for a plain write, which runs on the client's node without a coordinator.
+    /// Concurrent calls on different nodes must merge correctly, and each reply reflects only its node.</summary>
     /// <param name="when">Selects the plain calls, such as those without a condition; null for all.</param>
     public CommandSpec Plain(RoutingTest? when = null) =>
         With(row => (row.Routing, row._declaresRouting) = (CommandRouting.Unless(when), true));

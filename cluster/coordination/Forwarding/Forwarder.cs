@@ -45,7 +45,8 @@ internal sealed class Forwarder(RoutingContext context, Coordinators coordinator
             IsTransaction = call.Transaction is not null,
             RaisesFence = destination.Role == Role.PartitionCoordinator && partitions.IsSeveral && Keyspace.UsesFences,
         };
-        return client.Await(PendingCall.Send(coordinators.Router, node, AfterGrants(request, client), cached), destination);
+        request = AfterGrants(request, client);
+        return client.Await(PendingCall.Send(coordinators.Router, node, request, cached), destination);
     }
 
     /// <summary>The client's part of a request; see <see cref="WriteDependencies.Before"/>.</summary>

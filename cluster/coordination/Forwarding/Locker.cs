@@ -28,7 +28,9 @@ internal sealed class Locker(RoutingContext context, Coordinators coordinators, 
         // The engine orders it with the calls that run here, but not with the holder of an exclusive lock.
         client.Begin(context.Time);
         client.Guard.Enter(local);
-        return coordinators.Locks.Admit(client.Guard) is { } free ? client.Await(PendingCall.After(free)) : Route.RunHere;
+        return coordinators.Locks.Admit(client.Guard) is { } free
+            ? client.Await(PendingCall.After(free))
+            : Route.RunHere;
     }
 
     /// <summary>Locks the keys that a call deletes, and those of the pipelined deletes that follow it.</summary>

@@ -219,13 +219,15 @@ internal sealed class Coordinators : IHandoffNode, IDisposable
     {
         // If only one of the two nodes knows of the global coordinator, both do after this.
         bool isGlobal = role.Role == Role.GlobalCoordinator || (role.Role == Role.PartitionCoordinator && IsGlobal);
-        if ((isGlobal && await WhenGlobal() == HandoffResult.TimedOut) || await WhenHeld(role) == HandoffResult.TimedOut)
+        if ((isGlobal && await WhenGlobal() == HandoffResult.TimedOut) ||
+            await WhenHeld(role) == HandoffResult.TimedOut)
         {
             return HandoffResult.TimedOut;
         }
 
         // As for a call, the lock is visible to a handoff before the role is checked.
-        HandoffResult result = _protocol.Holds(role) ? await Locks.Acquire(id, stripes: null) : HandoffResult.Unavailable;
+        HandoffResult result =
+            _protocol.Holds(role) ? await Locks.Acquire(id, stripes: null) : HandoffResult.Unavailable;
         if (result == HandoffResult.Done && !_protocol.Holds(role))
         {
             Locks.Release(id);

@@ -52,7 +52,7 @@ internal sealed class LockTable : IDisposable
             if (guard.HasMetLock)
             {
                 guard.HasMetLock = false;
-                Stop(guard);
+                StopWaiting(guard);
             }
 
             return null;
@@ -97,11 +97,12 @@ internal sealed class LockTable : IDisposable
     private Task Wait(CallGuard guard)
     {
         var free = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        Run(now => _waiters[guard] = new Waiter([.. guard.Stripes], free, _waiters.GetValueOrDefault(guard)?.Since ?? now));
+        Run(now => _waiters[guard] =
+            new Waiter([.. guard.Stripes], free, _waiters.GetValueOrDefault(guard)?.Since ?? now));
         return free.Task;
     }
 
-    private void Stop(CallGuard guard) => Run(_ => _waiters.Remove(guard));
+    private void StopWaiting(CallGuard guard) => Run(_ => _waiters.Remove(guard));
 
     private void Run(Action<long> step)
     {
@@ -184,7 +185,8 @@ internal sealed class LockTable : IDisposable
     /// <param name="now">The time.</param>
     private bool MayStart(Entry entry, long? oldest, long now)
     {
-        if (_exclusive is not null || (entry.Stripes is null && _entries.Exists(static other => other.IsDrained is not null)))
+        if (_exclusive is not null ||
+            (entry.Stripes is null && _entries.Exists(static other => other.IsDrained is not null)))
         {
             return false;
         }

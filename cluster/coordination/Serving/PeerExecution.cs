@@ -220,7 +220,7 @@ internal sealed class PeerExecution : IExecution, IRoutedSession, IThreadPoolWor
         }
     }
 
-    /// <summary>Waits until this node holds the call's role and its keys are not locked, and enters the guard.</summary>
+    /// <summary>Waits for the call's role and for locks on its keys, and enters the guard.</summary>
     private async ValueTask<HandoffResult> AdmitAsync(Coordinators coordinators)
     {
         Destination addressed = _call.Destination!.Value;

@@ -21,33 +21,16 @@ public sealed class DeleteOrderTests
     public void ScriptThatChecksForItsKey_DoesNotUndoADelete(Keeping keeps, int nodes, bool isGlobal)
     {
         using var timed = new TimedCluster(keeps, ("", nodes));
-        MovingCluster cluster = timed.Cluster;
-        List<RoutedClient> users = cluster.Nodes.ConvertAll(node => new RoutedClient(node));
-        string[] keys = [.. cluster.Keys("session").Take(5 * nodes)];
-        string[] others = [.. cluster.Keys("other").Take(3)];
-        timed.Time(users[0], $"{(isGlobal ? "MSETNX" : "MSET")} {others[1]} 1 {others[2]} 1");
-        timed.Time(users[0], keys.Select(key => $"HSET {key} user ann"));
-        cluster.Settle(withCopies: true);
-        foreach ((int i, string key) in keys.Index())
-        {
-            string touch = $"EVAL \"{Touch}\" 1 {key}";
-            cluster.Stepped = () => users.FindAll(user => user.IsIdle).ForEach(user => user.Send(touch));
-            cluster.Run(RoundTrip);
-            string[] logout = (i / nodes) switch
-            {
-                0 => [$"DEL {key}"],
-                1 => [$"UNLINK {others[0]} {key} {others[1]} {others[2]}"],
-                2 => [$"DEL {others[0]}", $"SET {others[1]} 1", $"DEL {others[2]}", $"DEL {key}"],
-                3 => ["MULTI", $"DEL {key} {others[0]}", $"SET {others[1]} 1", "EXEC"],
-                _ => ["MULTI", $"DEL {key}", $"SREM {others[0]} 1", "EXEC"],
-            };
-            Assert.IsLessThan(20 * RoundTrip, timed.Time(new RoutedClient(cluster.Nodes[i % nodes]), logout));
-            cluster.Run(2 * RoundTrip);
-        }
+        Assert.IsEmpty(FindUndoneDeletes(timed, isGlobal));
+    }
 
-        cluster.Stepped = static () => { };
-        cluster.Settle(withCopies: true);
-        Assert.IsEmpty(keys.Where(key => cluster.Run(cluster.Nodes[0], "EXISTS", key).Number != 0));
+    [TestMethod]
+    public void Script_UndoesDeletes_IfCoordinatorsRefuseLocks()
+    {
+        using var timed = new TimedCluster(Keeping.All, ("", 3));
+        timed.Cluster.Nodes.ForEach(
+            node => node.Routing.Refuses = static request => request.Arguments.AsSpan().IndexOf("@lock"u8) >= 0);
+        Assert.IsNotEmpty(FindUndoneDeletes(timed, isGlobal: false));
     }
 
     [TestMethod]
@@ -142,6 +125,39 @@ public sealed class DeleteOrderTests
         var client = new RoutedClient(cluster.Nodes[0]);
         Assert.AreEqual(0, timed.Time(client, $"INCR {{{key}}}other"));
         Assert.IsInRange(200, 2000, timed.Time(client, $"INCR {key}"));
+    }
+
+    /// <summary>Deletes keys in several ways at each node, while all nodes keep running the script on them.</summary>
+    private static string[] FindUndoneDeletes(TimedCluster timed, bool isGlobal)
+    {
+        MovingCluster cluster = timed.Cluster;
+        int nodes = cluster.Nodes.Count;
+        List<RoutedClient> users = cluster.Nodes.ConvertAll(node => new RoutedClient(node));
+        string[] keys = [.. cluster.Keys("session").Take(5 * nodes)];
+        string[] others = [.. cluster.Keys("other").Take(3)];
+        timed.Time(users[0], $"{(isGlobal ? "MSETNX" : "MSET")} {others[1]} 1 {others[2]} 1");
+        timed.Time(users[0], keys.Select(key => $"HSET {key} user ann"));
+        cluster.Settle(withCopies: true);
+        foreach ((int i, string key) in keys.Index())
+        {
+            string touch = $"EVAL \"{Touch}\" 1 {key}";
+            cluster.Stepped = () => users.FindAll(user => user.IsIdle).ForEach(user => user.Send(touch));
+            cluster.Run(RoundTrip);
+            string[] logout = (i / nodes) switch
+            {
+                0 => [$"DEL {key}"],
+                1 => [$"UNLINK {others[0]} {key} {others[1]} {others[2]}"],
+                2 => [$"DEL {others[0]}", $"SET {others[1]} 1", $"DEL {others[2]}", $"DEL {key}"],
+                3 => ["MULTI", $"DEL {key} {others[0]}", $"SET {others[1]} 1", "EXEC"],
+                _ => ["MULTI", $"DEL {key}", $"SREM {others[0]} 1", "EXEC"],
+            };
+            Assert.IsLessThan(20 * RoundTrip, timed.Time(new RoutedClient(cluster.Nodes[i % nodes]), logout));
+            cluster.Run(2 * RoundTrip);
+        }
+
+        cluster.Stepped = static () => { };
+        cluster.Settle(withCopies: true);
+        return Array.FindAll(keys, key => cluster.Run(cluster.Nodes[0], "EXISTS", key).Number != 0);
     }
 
     private static string[] KeysOfEachNode(TimedCluster timed) =>
