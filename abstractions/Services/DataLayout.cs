@@ -27,6 +27,9 @@ public static class DataLayout
     /// <summary>The state of replication from a Redis master.</summary>
     public const string Following = "following";
 
+    /// <summary>The history of this node's runs, by which budgets recognise a restored disk.</summary>
+    public const string BudgetRuns = "budget-runs";
+
     /// <summary>The file that marks a backup.</summary>
     public const string BackupMark = "is-backup";
 

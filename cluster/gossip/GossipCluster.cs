@@ -45,8 +45,13 @@ internal sealed class GossipCluster : ICluster, IMessageRelay, ICommandRouter, I
         }
 
         var file = new IdentityFile(context.Directory, new Complaints(context.Time, context.Logger));
+
+        // A removed node that cannot reach its cluster must not found an empty one.
+        IdentityOptions identity = File.Exists(Path.Combine(context.Directory, ClusterContext.ReturningFileName))
+            ? settings.Identity with { Founder = settings.Identity.Founder ?? IdentityOptions.NoFounder }
+            : settings.Identity;
         _identity = new ClusterIdentity(
-            file.Load(settings.ClusterName, context.Replica.Start == ReplicaStart.New), settings.Identity, file.TrySave, context.Logger);
+            file.Load(settings.ClusterName, context.Replica.Start == ReplicaStart.New), identity, file.TrySave, context.Logger);
         _replication = new ReplicationDriver(context, settings, _identity, secrets.Mesh) { OnCaughtUp = Advance };
         _membership = new MembershipDriver(context, settings, _identity, secrets, () => _replication.Keeps) { OnRound = Advance };
         _membership.TellPorts(mesh: _replication.Port);
@@ -150,7 +155,8 @@ internal sealed class GossipCluster : ICluster, IMessageRelay, ICommandRouter, I
     public bool IsHandedOver => _replication.IsHandedOver;
 
     public async Task<string?> RemoveAsync(string node, bool force, CancellationToken cancellation) =>
-        Refusal ?? _membership.Remove(node, force ? 0 : await _replication.CountPartitionsAtRiskAsync().WaitAsync(cancellation));
+        Refusal ?? _membership.Remove(
+            node, force ? 0 : await _replication.CountPartitionsAtRiskAsync().WaitAsync(cancellation), _replication.Absent.Keys);
 
     public async Task<string?> StartRepairAsync(CancellationToken cancellation)
     {
@@ -163,8 +169,18 @@ internal sealed class GossipCluster : ICluster, IMessageRelay, ICommandRouter, I
     {
         ClusterView view = View;
         long now = _context.Time.GetUtcNow().ToUnixTimeMilliseconds();
+        KeyValuePair<ushort, Stamp>[] absent =
+            [.. _replication.Absent.Where(member => !view.Removed.Contains(member.Key)).OrderBy(member => member.Key)];
         return
         [
+            new("retained_tombstones", "Tombstones and expired keys that are retained for absent members.",
+                absent.Length == 0 ? 0 : _context.Replica.TombstoneCount),
+            .. absent.Select(member => new ClusterFigure(
+                "peer_absent_seconds", "Time since any node was connected to an absent member.",
+                Math.Max(0, now - member.Value.UnixMilliseconds) / 1000.0)
+            {
+                Peer = member.Key,
+            }),
             new("links_unencrypted", "Connections to other nodes without TLS.", Links.Count(link => !link.IsEncrypted)),
             .. Enum.GetValues<MemberState>().Select(state => new ClusterFigure(
                 $"members_{state.ToString().ToLowerInvariant()}", $"Members seen as {state}.",

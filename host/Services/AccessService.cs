@@ -22,7 +22,7 @@ internal sealed class AccessService(ClientRegistry clients) : IAccessControl
     private bool MayRun(AclUser user, string command, string client)
     {
         byte[] name = Encoding.ASCII.GetBytes(command);
-        CommandEntry? entry = clients.Users.Table.Find(name);
+        CommandEntry? entry = clients.Users.Table.FindByName(command);
         if (entry is null
             ? user.Rules.AllowsEveryCommand
             : user.Rules.Check(entry, new CommandArgs(name, [new ArgumentRange(0, name.Length)]), database: 0).IsNone)

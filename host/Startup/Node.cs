@@ -122,6 +122,13 @@ internal sealed class Node : IAsyncDisposable
         Listeners? listeners = null;
         try
         {
+            string dump = new RedisDataFiles(blueprint.Settings).Dump;
+            if (RemovedData.SetAside(data.Path, blueprint.Plugins.Cluster!.Name, dump) is { } aside)
+            {
+                blueprint.Logs.CreateLogger("cluster").LogWarning(
+                    "This node was removed from the cluster, and starts empty. Its old data is in {Directory}", aside);
+            }
+
             // Clients can log in as soon as the ports are open.
             blueprint.Shared.Preload(ClusterUsers.MapName, Path.Combine(data.Path, DataLayout.Shared), (ushort)blueprint.Settings.Get(SettingTable.NodeId));
             listeners = Listeners.Build(blueprint);

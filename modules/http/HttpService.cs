@@ -17,7 +17,7 @@ public sealed class HttpService : INetworkService, IStoreObserver, IBackgroundJo
     public HttpService(
         INodeSettings settings, INodeState node, INodeDrain drain, INodePorts ports, INodeTls tls, INodeStatistics statistics,
         ICommandStatistics commands, IClusterTopology cluster, IAccessControl access, IClientGateway clients, ILoadedExtensions extensions,
-        TimeProvider time, ILoggerFactory logs)
+        IClusterMaintenance maintenance, TimeProvider time, ILoggerFactory logs)
     {
         var errors = new RecentErrors(time);
         logs.AddProvider(errors);
@@ -31,7 +31,8 @@ public sealed class HttpService : INetworkService, IStoreObserver, IBackgroundJo
         var names = new HostNames(settings.Read<IReadOnlyList<string>>(HttpAccess.NamesSetting), () => machineNames.Value.Append(cluster.View.Self.Host));
         var endpoints = new NodeEndpoints(
             node, drain, statistics, cluster, _metrics, new StatusDocument(settings, node, drain, statistics, cluster, extensions, errors),
-            new ConsoleEndpoints(_history, clients), new HttpAccess(access, settings, names, logs.CreateLogger("Marekvs")));
+            new ConsoleEndpoints(_history, clients), new HttpAccess(access, settings, names, logs.CreateLogger("Marekvs")),
+            maintenance);
         _server = new HttpServer(settings, ports, tls, endpoints.HandleAsync, logs);
     }
 

@@ -6,10 +6,11 @@ using Microsoft.AspNetCore.Http;
 
 namespace Marekvs.Modules.Http;
 
-/// <summary>What operators and their tools ask over HTTP: the console, /metrics, /status, /alive, /ready and /drain.</summary>
+/// <summary>What operators and their tools ask over HTTP: the console, /metrics, /status, /alive, /ready, /drain
+/// and /remove.</summary>
 internal sealed class NodeEndpoints(
     INodeState node, INodeDrain drain, INodeStatistics statistics, IClusterTopology cluster, NodeMetrics metrics, StatusDocument document,
-    ConsoleEndpoints console, HttpAccess access)
+    ConsoleEndpoints console, HttpAccess access, IClusterMaintenance maintenance)
 {
     public Task HandleAsync(HttpContext context) => access.CheckSource(context.Request) is { } refusal
         ? RefuseAsync(context, refusal)
@@ -26,12 +27,15 @@ internal sealed class NodeEndpoints(
         ("/drain", "POST") when access.CheckChange(context, "SHUTDOWN") is { } refusal => RefuseAsync(context, refusal),
         ("/drain", "POST") => DrainAsync(context),
         ("/drain", "GET") => WriteProgressAsync(context, 200),
+        ("/remove", "POST") => access.CheckChange(context, "CLUSTER|REMOVE") is { } refusal
+            ? RefuseAsync(context, refusal)
+            : RemoveAsync(context),
         (var path, "GET") when ConsoleEndpoints.Owns(path) => access.CheckConsole(context) is { } refusal
             ? RefuseAsync(context, refusal)
             : console.AnswerAsync(context),
-        ("/" or "/metrics" or "/status" or "/alive" or "/ready" or "/drain", _) =>
+        ("/" or "/metrics" or "/status" or "/alive" or "/ready" or "/drain" or "/remove", _) =>
             WriteAsync(context, 405, "method not allowed\n"),
-        _ => WriteAsync(context, 404, "not found; there are /, /metrics, /status, /alive, /ready and /drain\n"),
+        _ => WriteAsync(context, 404, "not found; there are /, /metrics, /status, /alive, /ready, /drain and /remove\n"),
     };
 
     /// <summary>What is out of reach here is so at the neighbours too: sending clients there would help nobody.</summary>
@@ -52,6 +56,13 @@ internal sealed class NodeEndpoints(
     {
         drain.Begin();
         return WriteProgressAsync(context, 202);
+    }
+
+    private async Task RemoveAsync(HttpContext context)
+    {
+        string member = context.Request.Query["node"].ToString();
+        string? error = await maintenance.RemoveAsync(member, force: false, context.RequestAborted);
+        await WriteAsync(context, error is null ? 200 : 409, (error ?? "removed") + "\n");
     }
 
     private Task WriteProgressAsync(HttpContext context, int status)

@@ -49,6 +49,8 @@ internal sealed class StatusDocument(
                 ["id"] = cluster.Id,
                 ["replicas"] = view.Replicas,
                 ["members"] = new JsonArray([.. view.Members.Select(member => Describe(member, cluster))]),
+                ["absent"] = new JsonArray([.. cluster.Figures.Where(figure => figure.Name == "peer_absent_seconds")
+                    .Select(figure => (JsonNode)figure.Peer!.Value)]),
                 ["regions"] = new JsonArray([.. cluster.Regions.Select(Describe)]),
             },
         };

@@ -22,6 +22,11 @@ internal static class ClusterInfo
         text.Add("members", view.Members.Count);
         text.Add("unseen_members", string.Join(',', view.Unmet));
         text.Add("removed_members", string.Join(',', view.Removed));
+        foreach (ClusterFigure absent in cluster.Figures.Where(static f => f.Name == "peer_absent_seconds"))
+        {
+            text.Add($"absent{absent.Peer}", $"seconds={Text(absent.Value)}");
+        }
+
         ILookup<ushort, ClusterFigure> figures = cluster.Figures
             .Where(f => f.Peer is not null)
             .ToLookup(f => f.Peer!.Value);

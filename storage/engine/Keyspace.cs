@@ -467,6 +467,9 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         ? Stamp.Latest
         : Stamp.FromUnixMilliseconds(_context.Times.Read().Passed);
 
+    /// <inheritdoc/>
+    public long TombstoneCount => _data.Tombstones.Count + _data.StoredTombstones.Count;
+
     /// <summary>Mistakes that a test plants.</summary>
     internal ReplicationFault Faults
     {

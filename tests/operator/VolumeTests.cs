@@ -56,6 +56,31 @@ public sealed class VolumeTests : ModelTest
     }
 
     [TestMethod]
+    [DataRow(false)]
+    [DataRow(true)]
+    public async Task Node_ThatWasScaledAway_StaysAMemberUntilItsVolumeIsStaleOrDeleted(bool isDeleted)
+    {
+        const int OfOtherRegion = 1001;
+        Nodes.Absent.Add(OfOtherRegion);
+        await World.SettleAsync(spec => spec with { Size = 3 });
+        World.Time.Advance(TimeSpan.FromHours(71));
+        await World.SettleAsync();
+        Assert.Contains(4, Nodes.Absent);
+
+        if (isDeleted)
+        {
+            World.Store.Remove<V1PersistentVolumeClaim>("data-marekvs-4");
+        }
+        else
+        {
+            World.Time.Advance(TimeSpan.FromHours(1));
+        }
+
+        await World.SettleAsync();
+        Assert.AreEqual(OfOtherRegion, Nodes.Absent.Single());
+    }
+
+    [TestMethod]
     public async Task Cluster_MadeAnewAndSmaller_DrainsTheVolumesOfTheFormer()
     {
         ClusterSpec smaller = World.Cluster.Spec with { Size = 3 };

@@ -16,6 +16,10 @@ public sealed record ClusterView(
     /// started. They may come back with data, so what waits for all waits for them.</summary>
     public IReadOnlyList<ushort> Unmet { get; init; } = [];
 
+    /// <summary>The IDs of members that had left before this node started, and whose record no running node has. Like
+    /// all that have left, they may return with data until an operator removes them.</summary>
+    public IReadOnlyList<ushort> Departed { get; init; } = [];
+
     /// <summary>The IDs of nodes that an operator has removed, unless a member uses them again. Nothing waits for them.</summary>
     public IReadOnlyList<ushort> Removed { get; init; } = [];
 

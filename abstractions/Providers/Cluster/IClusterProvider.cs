@@ -43,6 +43,13 @@ public sealed record ClusterContext(
     /// that acts on it deletes it.</summary>
     public const string RestoredFileName = "restored";
 
+    /// <summary>A file that the provider creates in <see cref="Directory"/> when the node has been removed from its
+    /// cluster. At the next start the host sets all data aside, the provider's included.</summary>
+    public const string RemovedFileName = "removed";
+
+    /// <summary>The only file that the host then leaves in <see cref="Directory"/>.</summary>
+    public const string ReturningFileName = "returning";
+
     /// <summary>Where messages from other nodes are delivered.</summary>
     public MessageHub Messages { get; init; } = new();
 

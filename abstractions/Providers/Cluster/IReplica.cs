@@ -26,6 +26,9 @@ public interface IReplica
     /// <summary>Deadlines up to here have passed by this node's clock, which may be behind its stamps.</summary>
     Stamp ExpiredThrough { get; }
 
+    /// <summary>About how many tombstones it has, in memory and in the store.</summary>
+    long TombstoneCount => 0;
+
     /// <summary>Sees to it that the journal is synced up to a position, and does not wait for that.</summary>
     /// <param name="position">The position.</param>
     /// <returns>Whether it is by now, or this node is set not to sync.</returns>

@@ -48,12 +48,11 @@ internal sealed class MemberMap
 
     /// <summary>A digest of as many nodes as there is room for: this one, and others by chance.</summary>
     /// <param name="bytesMax">Room.</param>
-    /// <param name="isTold">Which nodes are still spoken of.</param>
     /// <param name="random">Chooses when there are too many.</param>
-    /// <param name="isWhole">Whether all that are still spoken of are in it.</param>
-    public List<DigestLine> Digest(int bytesMax, Func<MemberRecord, bool> isTold, Random random, out bool isWhole)
+    /// <param name="isWhole">Whether all are in it.</param>
+    public List<DigestLine> Digest(int bytesMax, Random random, out bool isWhole)
     {
-        MemberRecord[] others = [.. Records.Where(r => r != Self && isTold(r))];
+        MemberRecord[] others = [.. Records.Where(r => r != Self)];
         random.Shuffle(others);
         List<DigestLine> digest = [];
         foreach (MemberRecord record in others.Prepend(Self))
@@ -76,10 +75,8 @@ internal sealed class MemberMap
     /// for want of room its sender may lack all, so the rest of the room is theirs.</summary>
     /// <param name="body">Its digest.</param>
     /// <param name="bytesMax">Room.</param>
-    /// <param name="isTold">Which nodes are still spoken of.</param>
     /// <param name="random">Chooses when not all fits.</param>
-    public List<MemberDelta> DeltasFor(
-        GossipBody body, int bytesMax, Func<MemberRecord, bool> isTold, Random random)
+    public List<MemberDelta> DeltasFor(GossipBody body, int bytesMax, Random random)
     {
         Dictionary<ushort, DigestLine> known = [];
         foreach (DigestLine line in body.Digest)
@@ -92,7 +89,7 @@ internal sealed class MemberMap
         List<MemberDelta> deltas = [];
         foreach (MemberRecord record in candidates.OrderBy(record => !body.IsWhole && !known.ContainsKey(record.Number)))
         {
-            if (Lack(record, known, isTold(record)) is not MemberDelta delta)
+            if (Lack(record, known) is not MemberDelta delta)
             {
                 continue;
             }
@@ -109,11 +106,11 @@ internal sealed class MemberMap
         return deltas;
     }
 
-    private static MemberDelta? Lack(MemberRecord record, Dictionary<ushort, DigestLine> known, bool isTold)
+    private static MemberDelta? Lack(MemberRecord record, Dictionary<ushort, DigestLine> known)
     {
         if (!known.TryGetValue(record.Number, out DigestLine line))
         {
-            return isTold ? record.DeltaAfter(0) : null;
+            return record.DeltaAfter(0);
         }
 
         if (line.Generation != record.Generation)

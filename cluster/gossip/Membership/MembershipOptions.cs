@@ -21,8 +21,6 @@ internal sealed record MembershipOptions
 
     public TimeSpan DownAfter { get; init; } = TimeSpan.FromSeconds(5);
 
-    public TimeSpan ForgetAfter { get; init; } = TimeSpan.FromHours(72);
-
     public IReadOnlyList<PeerAddress> Seeds { get; init; } = [];
 
     /// <summary>The addresses of a name, without waiting; none while it does not resolve.</summary>

@@ -29,8 +29,6 @@ internal sealed class MembershipProtocol
     /// <summary>The low bits of a generation differ between processes, so no two begin the same life.</summary>
     private const int NonceBits = 16;
 
-    private static readonly TimeSpan LeftKept = TimeSpan.FromHours(1);
-
     private readonly MembershipOptions _options;
     private readonly DatagramSeal _seal;
     private readonly Random _random;
@@ -49,7 +47,9 @@ internal sealed class MembershipProtocol
     private readonly OwnGenerations _ownGenerations = new();
     private readonly HashSet<PeerAddress> _awaited;
     private readonly SortedSet<ushort> _unmet;
-    private readonly long _startedAt;
+
+    // Remembered members that had left, and whose record this node has not seen since its start.
+    private readonly SortedSet<ushort> _left;
     private ulong _foreignGeneration;
     private long _lastTick;
     private long _listened;
@@ -68,7 +68,7 @@ internal sealed class MembershipProtocol
         MembershipOptions options, ClusterIdentity identity, DatagramSeal seal, Random random, ILogger logger, long now)
     {
         (_options, _seal, _random, _logger) = (options, seal, random, logger);
-        (_startedAt, _lastTick) = (now, now);
+        _lastTick = now;
         ulong generation = GenerationAfter(Math.Max(options.Memory.Generation, (ulong)now << NonceBits));
         _ownGenerations.Add(generation);
         _map = new MemberMap(new MemberRecord(options.Number, generation) { Heartbeat = 1 });
@@ -78,6 +78,7 @@ internal sealed class MembershipProtocol
         // A labelled restore may be a copy beside the cluster whose addresses the backup has.
         IReadOnlyList<PeerAddress> remembered = identity.RequiredTimeline is null ? options.Memory.Peers : [];
         _unmet = [.. (options.Memory.Members ?? options.Writers).Where(node => node != options.Number)];
+        _left = [.. options.Memory.Left.Intersect(_unmet)];
         _contacts = new Contacts(options.Seeds, remembered, random);
         _regions = new RegionAgreement(options, _map, _unmet, logger);
         _removed = new RemovedMembers(options, identity, _map, _liveness, _unmet, logger, now);
@@ -88,7 +89,7 @@ internal sealed class MembershipProtocol
         _admission = new Admission(options, identity, _map, _protocols, logger, now);
         Tally = new GossipTally(logger);
         PublishCandidacy(now);
-        View = _views.Build(_map, _liveness, _unmet, now);
+        View = _views.Build(_map, _liveness, _unmet, Departed, now);
     }
 
     public GossipTally Tally { get; }
@@ -117,12 +118,15 @@ internal sealed class MembershipProtocol
         IsRemoved = _removed.IsSelfRemoved,
         Members =
         [
-            .. _map.Records.Where(r => r != Self).Select(r => r.Number).Union(_unmet).Order(),
+            .. _map.Records.Where(r => r != Self).Select(r => r.Number).Union(_unmet).Union(Departed).Order(),
         ],
+        Left = [.. _map.Records.Where(r => r != Self && r.State == MemberState.Left).Select(r => r.Number).Union(_left)],
     };
 
     /// <summary>See <see cref="Admission.IsAdmitted"/>.</summary>
     public bool IsAdmitted => _admission.IsAdmitted;
+
+    private ushort[] Departed => _left.Count == 0 ? [] : [.. _left.Except(_unmet).Except(_removed.Nodes)];
 
     private int Room => _seal.BodyBytesMax - GossipCodec.FrameBytes;
 
@@ -181,9 +185,14 @@ internal sealed class MembershipProtocol
     }
 
     /// <summary>Removes a member, named by its node ID or its forty digits. See <see cref="RemovedMembers.Remove"/>.</summary>
-    public string? Remove(string name, int partitionsAtRisk, long now)
+    /// <param name="name">The member.</param>
+    /// <param name="partitionsAtRisk">Partitions whose last replica may be on a node that is down.</param>
+    /// <param name="now">The time.</param>
+    /// <param name="absent">Members for which data is retained, of which gossip may know nothing.</param>
+    public string? Remove(string name, int partitionsAtRisk, long now, IEnumerable<ushort>? absent = null)
     {
-        ushort node = _map.Records.Select(record => record.Number).Concat(_unmet).Concat(_removed.Nodes)
+        ushort node = _map.Records.Select(record => record.Number).Concat(_unmet).Concat(_left).Concat(_removed.Nodes)
+            .Concat(absent ?? [])
             .FirstOrDefault(number => name == number.ToString(CultureInfo.InvariantCulture) || name == _views.IdOf(number));
         string? error = node == 0 ? $"ERR Unknown node {name}" : _removed.Remove(node, partitionsAtRisk, now);
         _tellsState |= error is null;
@@ -223,7 +232,7 @@ internal sealed class MembershipProtocol
         Self.Heartbeat++;
         CheckLiveness(now);
         _incompatibilities.Check(View, now);
-        Forget(now);
+        StopAwaitingLeft();
         _regions.Tick();
         PublishCandidacy(now);
         if (_admission.TryFound(HasListened(now), now))
@@ -249,7 +258,7 @@ internal sealed class MembershipProtocol
 
         foreach (PeerAddress peer in ChoosePeers())
         {
-            SendSyn(peer, now, outbox);
+            SendSyn(peer, outbox);
         }
 
         Refresh(now);
@@ -361,7 +370,7 @@ internal sealed class MembershipProtocol
             case var _ when _claims.GivesWay:
                 return DatagramRefusal.None;
             case GossipKind.Bind:
-                SendSyn(from, now, outbox);
+                SendSyn(from, outbox);
                 return DatagramRefusal.None;
             default:
                 return ReadBody(from, letter.Kind, GossipCodec.Read(letter.Body), now, outbox);
@@ -421,13 +430,13 @@ internal sealed class MembershipProtocol
         if (kind == GossipKind.Syn)
         {
             // What the other lacks comes first: it may be a newcomer that knows nobody.
-            List<MemberDelta> deltas = DeltasFor(body, Room / 2, now);
-            List<DigestLine> digest = Digest(Room - deltas.Sum(GossipCodec.Length), now, out bool isWhole);
+            List<MemberDelta> deltas = _map.DeltasFor(body, Room / 2, _random);
+            List<DigestLine> digest = _map.Digest(Room - deltas.Sum(GossipCodec.Length), _random, out bool isWhole);
             SendBody(GossipKind.SynAck, from, isWhole, digest, deltas, outbox);
         }
         else if (kind == GossipKind.SynAck)
         {
-            List<MemberDelta> deltas = DeltasFor(body, Room, now);
+            List<MemberDelta> deltas = _map.DeltasFor(body, Room, _random);
             if (deltas.Count > 0)
             {
                 SendBody(GossipKind.Ack, from, isWhole: false, [], deltas, outbox);
@@ -492,6 +501,7 @@ internal sealed class MembershipProtocol
 
         _map.Adopt(fresh);
         _unmet.Remove(delta.Number);
+        _left.Remove(delta.Number);
         _liveness.Met(delta.Number, now);
         return true;
     }
@@ -578,34 +588,15 @@ internal sealed class MembershipProtocol
         }
     }
 
-    private void Forget(long now)
+    /// <summary>A member that had left holds nothing up once all others are met. No member is ever forgotten here: only
+    /// an operator knows that it will not serve again.</summary>
+    private void StopAwaitingLeft()
     {
-        foreach (MemberRecord record in _map.Records.ToArray())
+        if (_left.Count > 0 && HasMetAll)
         {
-            if (record != Self && Silence(record, now) > KeptFor(record))
-            {
-                _map.Forget(record.Number);
-                _liveness.Forget(record.Number);
-            }
-        }
-
-        if (HasMetAll || now - _startedAt > _options.ForgetAfter.TotalMilliseconds)
-        {
-            // Whoever is not among them has left meanwhile, or is away for too long.
-            _unmet.Clear();
+            _unmet.ExceptWith(_left);
         }
     }
-
-    private TimeSpan Silence(MemberRecord record, long now) =>
-        TimeSpan.FromMilliseconds(_liveness.IsAlive(record.Number) ? 0 : now - _liveness.HeardAt(record.Number));
-
-    private TimeSpan KeptFor(MemberRecord record) =>
-        record.State == MemberState.Left && LeftKept < _options.ForgetAfter ? LeftKept : _options.ForgetAfter;
-
-    /// <summary>What is soon to be forgotten is not told any more, or it would come back from those who forget later.
-    /// </summary>
-    private bool IsTold(MemberRecord record, long now) =>
-        record == Self || Silence(record, now) < KeptFor(record) / 2;
 
     private HashSet<PeerAddress> ChoosePeers()
     {
@@ -648,17 +639,11 @@ internal sealed class MembershipProtocol
         }
     }
 
-    private List<DigestLine> Digest(int room, long now, out bool isWhole) =>
-        _map.Digest(room, r => IsTold(r, now), _random, out isWhole);
+    private void Refresh(long now) => View = _views.Build(_map, _liveness, _unmet, Departed, now);
 
-    private List<MemberDelta> DeltasFor(GossipBody body, int room, long now) =>
-        _map.DeltasFor(body, room, r => IsTold(r, now), _random);
-
-    private void Refresh(long now) => View = _views.Build(_map, _liveness, _unmet, now);
-
-    private void SendSyn(PeerAddress to, long now, List<OutgoingDatagram> outbox)
+    private void SendSyn(PeerAddress to, List<OutgoingDatagram> outbox)
     {
-        List<DigestLine> digest = Digest(Room, now, out bool isWhole);
+        List<DigestLine> digest = _map.Digest(Room, _random, out bool isWhole);
         SendBody(GossipKind.Syn, to, isWhole, digest, [], outbox);
     }
 

@@ -11,8 +11,8 @@ namespace Marekvs.Cluster.Gossip.Membership;
 /// <remarks>A node that starts while it is cut off sees nobody. If it took itself for alone it would forget counter
 /// resets, flushes and acknowledgements that others have yet to hear of, so it waits for the members that it has
 /// written down. A node that never had peers has none written down, and forgets at once. A text file, one thing a
-/// line: <c>generation N</c>, <c>peer HOST:PORT</c>, <c>region NAME</c>, <c>members N N N</c>, <c>removals N:COUNT N:COUNT</c> and
-/// <c>removed</c>. Lines that cannot be parsed are skipped.</remarks>
+/// line: <c>generation N</c>, <c>peer HOST:PORT</c>, <c>region NAME</c>, <c>members N N N</c>, <c>left N N</c>,
+/// <c>removals N:COUNT N:COUNT</c> and <c>removed</c>. Lines that cannot be parsed are skipped.</remarks>
 /// <param name="Generation">The last generation used.</param>
 /// <param name="Peers">Where other nodes were.</param>
 internal sealed record PeerMemory(ulong Generation, IReadOnlyList<PeerAddress> Peers)
@@ -21,9 +21,12 @@ internal sealed record PeerMemory(ulong Generation, IReadOnlyList<PeerAddress> P
 
     public static PeerMemory Empty { get; } = new(0, []);
 
-    /// <summary>The numbers of the nodes that may come back with data, those that left lately too; null when nobody
+    /// <summary>The numbers of the nodes that may come back with data, those that have left too; null when nobody
     /// wrote them down.</summary>
     public IReadOnlyList<ushort>? Members { get; init; }
+
+    /// <summary>Those of them that have left.</summary>
+    public IReadOnlyList<ushort> Left { get; init; } = [];
 
     /// <summary>See <see cref="RegionAgreement.Committed"/>.</summary>
     public string Region { get; init; } = "";
@@ -39,6 +42,7 @@ internal sealed record PeerMemory(ulong Generation, IReadOnlyList<PeerAddress> P
         ulong generation = 0;
         List<PeerAddress> peers = [];
         ushort[]? members = null;
+        ushort[] left = [];
         string region = "";
         Removal[] removals = [];
         bool isRemoved = false;
@@ -64,6 +68,10 @@ internal sealed record PeerMemory(ulong Generation, IReadOnlyList<PeerAddress> P
             {
                 members = [.. words.Skip(1).Select(NumberOrZero).Where(node => node != 0)];
             }
+            else if (words[0] == "left")
+            {
+                left = [.. words.Skip(1).Select(NumberOrZero).Where(node => node != 0)];
+            }
             else if (words[0] == "removals")
             {
                 removals = [.. words.Skip(1).Select(Removal.Parse).OfType<Removal>()];
@@ -72,7 +80,14 @@ internal sealed record PeerMemory(ulong Generation, IReadOnlyList<PeerAddress> P
             isRemoved |= words is ["removed"];
         }
 
-        return new PeerMemory(generation, peers) { Members = members, Region = region, Removals = removals, IsRemoved = isRemoved };
+        return new PeerMemory(generation, peers)
+        {
+            Members = members,
+            Left = left,
+            Region = region,
+            Removals = removals,
+            IsRemoved = isRemoved,
+        };
     }
 
     public string Format() => string.Concat(
@@ -81,6 +96,7 @@ internal sealed record PeerMemory(ulong Generation, IReadOnlyList<PeerAddress> P
             .Concat(Region.Length == 0 ? [] : [$"region {Region}\n"])
             .Concat(Removals.Count == 0 ? [] : [$"removals {string.Join(' ', Removals)}\n"])
             .Concat(IsRemoved ? ["removed\n"] : [])
+            .Concat(Left.Count == 0 ? [] : [$"left {string.Join(' ', Left)}\n"])
             .Concat(Members is null ? [] : [$"members {string.Join(' ', Members)}\n"]));
 
     private static ushort NumberOrZero(string text) =>

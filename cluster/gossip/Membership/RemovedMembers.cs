@@ -132,7 +132,7 @@ internal sealed class RemovedMembers
 
     private void NoteOwnRemoval()
     {
-        Refusal = "this node was removed from the cluster; to add it again, start it with an empty data directory";
+        Refusal = "this node was removed from the cluster; restart it to set its data aside and rejoin empty";
         _logger.LogError("Not serving: {Reason}", Refusal);
     }
 

@@ -19,7 +19,8 @@ internal sealed class ViewBuilder(string clusterName, int replicas, RegionAgreem
     private ClusterView? _view;
 
     /// <summary>The view now; the same number as before when nothing but the times changed.</summary>
-    public ClusterView Build(MemberMap map, Liveness liveness, IReadOnlyCollection<ushort> unmet, long now)
+    public ClusterView Build(
+        MemberMap map, Liveness liveness, IReadOnlyCollection<ushort> unmet, ushort[] departed, long now)
     {
         ClusterMember[] members = [.. map.Records.Zip(regions.Resolve(), (record, region) => Describe(record, region, map, liveness, now))];
 
@@ -29,7 +30,7 @@ internal sealed class ViewBuilder(string clusterName, int replicas, RegionAgreem
             .. members.Where((m, i) => m.State is not (MemberState.Joining or MemberState.Left) && !map.Records[i].Gathers).Select(m => m.Region),
         ];
         if (_view is not null && scattered.SetEquals(_scattered) && unmet.SequenceEqual(_view.Unmet) && removed.Nodes.SequenceEqual(_view.Removed) &&
-            members.Select(Timeless).SequenceEqual(_view.Members.Select(Timeless)))
+            departed.SequenceEqual(_view.Departed) && members.Select(Timeless).SequenceEqual(_view.Members.Select(Timeless)))
         {
             return _view = _view with { Members = members };
         }
@@ -37,7 +38,7 @@ internal sealed class ViewBuilder(string clusterName, int replicas, RegionAgreem
         (List<Placed> previous, _placed, _scattered) = (_placed, [], scattered);
         ClusterView view = RegionPlacement.ViewOf(
             (_view?.Number ?? 0) + 1, members, replicas, (region, nodes) => Place(nodes, !scattered.Contains(region), previous));
-        return _view = view with { Unmet = [.. unmet], Removed = [.. removed.Nodes] };
+        return _view = view with { Unmet = [.. unmet], Departed = departed, Removed = [.. removed.Nodes] };
     }
 
     private static ClusterMember Timeless(ClusterMember member) => member with { HeardAt = 0 };

@@ -23,6 +23,9 @@ internal sealed class LastContacts(IReplica replica)
 
     public Stamp Of(ushort node) => _stamps.GetValueOrDefault(node, _unknown);
 
+    /// <summary>Sets a contact that an earlier run has stored.</summary>
+    public void Restore(ushort node, Stamp stamp) => _stamps[node] = stamp;
+
     /// <summary>Notes that this node is connected to a member, or was until now.</summary>
     public void Note(ushort node) => Raise(node, replica.History.Clock.Last);
 

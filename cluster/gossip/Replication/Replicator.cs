@@ -96,7 +96,7 @@ internal sealed class Replicator(
             .ToLookup(m => m.State == MemberState.Left, m => m.Origin.Node);
         _members = [.. others[false], .. unmet];
         _hasUnmetMembers = view.Unmet.Count > 0;
-        _left = [.. others[true]];
+        _left = [.. others[true], .. view.Departed];
         _removed = view.Removed;
         _serving = [.. view.Members.Where(m => m.State == MemberState.Active).Select(m => m.Origin.Node)];
         _joining = [.. view.Members.Where(m => m.State == MemberState.Joining).Select(m => m.Origin.Node)];

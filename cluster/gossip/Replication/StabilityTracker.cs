@@ -25,6 +25,9 @@ internal sealed class StabilityTracker(IReplica replica, ExchangeFault fault = E
     private readonly Lock _lock = new();
     private readonly Dictionary<ushort, StatusMessage> _heard = [];
     private readonly LastContacts _contacts = new(replica);
+
+    // Members that a peer or an earlier run has missed. This node may never have heard of them by gossip.
+    private readonly HashSet<ushort> _reported = [];
     private HashSet<ushort> _members = [];
     private HashSet<ushort> _removed = [];
     private HashSet<ushort> _active = [];
@@ -46,6 +49,28 @@ internal sealed class StabilityTracker(IReplica replica, ExchangeFault fault = E
 
     /// <summary>Whether no other node is active.</summary>
     public bool IsAlone => _isAlone;
+
+    /// <summary>The absent members, each with its last contact with any node.</summary>
+    public Dictionary<ushort, Stamp> ReadAbsent()
+    {
+        lock (_lock)
+        {
+            return _absent.ToDictionary(static node => node, _contacts.Of);
+        }
+    }
+
+    /// <summary>Takes over what <see cref="ReadAbsent"/> returned in an earlier run, before any connection.</summary>
+    public void Restore(IReadOnlyDictionary<ushort, Stamp> absent)
+    {
+        lock (_lock)
+        {
+            foreach ((ushort node, Stamp contact) in absent)
+            {
+                _reported.Add(node);
+                _contacts.Restore(node, contact);
+            }
+        }
+    }
 
     /// <summary>Sets the other members.</summary>
     /// <param name="members">Every node that may hold data, connected or not.</param>
@@ -85,6 +110,7 @@ internal sealed class StabilityTracker(IReplica replica, ExchangeFault fault = E
         {
             _heard[status.Origin.Node] = status;
             _contacts.Merge(status.Contacts, _active.Concat(_absent));
+            _reported.UnionWith(status.Contacts.Disconnected);
             _isNew = true;
         }
     }
@@ -148,9 +174,8 @@ internal sealed class StabilityTracker(IReplica replica, ExchangeFault fault = E
     /// <summary>Divides the members into active and absent ones. A member that only a peer knows is absent.</summary>
     private void Classify(HashSet<ushort> active)
     {
-        IEnumerable<ushort> reported = active.Intersect(_active).Where(_heard.ContainsKey)
-            .SelectMany(node => _heard[node].Contacts.Disconnected);
-        HashSet<ushort> absent = [.. reported.Except(_removed).Concat(_members).Except(active)];
+        _reported.ExceptWith(_removed);
+        HashSet<ushort> absent = [.. _reported.Concat(_members).Except(active)];
         absent.Remove(replica.Origin.Node);
         if (!active.SetEquals(_active) || !absent.SetEquals(_absent))
         {

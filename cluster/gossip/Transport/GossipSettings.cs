@@ -135,7 +135,8 @@ internal sealed record GossipSettings
         {
             Form = new("a whole number from 0 to 3600000", text => IsBetween(text, 0, 3_600_000)),
         },
-        new("forgetHours", SettingKind.Number, "72", "How long a down node stays in the member list.")
+        new("forgetHours", SettingKind.Number, "72",
+            "How long the Kubernetes operator keeps a node a member after scaling down. Nodes ignore it.")
         {
             Form = new("a whole number from 1 to 8760", text => IsBetween(text, 1, 8760)),
         },
@@ -198,8 +199,6 @@ internal sealed record GossipSettings
     /// <summary>How long a connection may be silent: it ends before its node counts as down.</summary>
     public TimeSpan DisconnectAfter => TimeSpan.FromSeconds(Math.Max(Math.Min(3, DownAfter.TotalSeconds * 2 / 3), DownAfter.TotalSeconds - 2));
 
-    public required TimeSpan ForgetAfter { get; init; }
-
     /// <summary>Reads checked settings.</summary>
     public static GossipSettings Read(ProviderSettings settings)
     {
@@ -231,7 +230,6 @@ internal sealed record GossipSettings
             CompressesOnDemand = settings.Text("compression") == "auto",
             Interval = TimeSpan.FromMilliseconds(settings.Number("gossipIntervalMs")),
             DownAfter = TimeSpan.FromMilliseconds(settings.Number("downMs")),
-            ForgetAfter = TimeSpan.FromHours(settings.Number("forgetHours")),
         };
     }
 

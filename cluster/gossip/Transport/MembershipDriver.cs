@@ -96,12 +96,12 @@ internal sealed class MembershipDriver : IAsyncDisposable
     }
 
     /// <summary>See <see cref="MembershipProtocol.Remove"/>. The removal is stored and sent before this returns.</summary>
-    public string? Remove(string name, int partitionsAtRisk)
+    public string? Remove(string name, int partitionsAtRisk, IEnumerable<ushort> absent)
     {
         string? error;
         lock (_lock)
         {
-            error = _protocol.Remove(name, partitionsAtRisk, Now);
+            error = _protocol.Remove(name, partitionsAtRisk, Now, absent);
         }
 
         if (error is null)
@@ -176,7 +176,6 @@ internal sealed class MembershipDriver : IAsyncDisposable
         Replicas = _settings.Replicas,
         Interval = _settings.Interval,
         DownAfter = _settings.DownAfter,
-        ForgetAfter = _settings.ForgetAfter,
         AloneAfter = _settings.AloneAfter,
         Seeds = _settings.Seeds,
         Resolve = _transport.Resolve,

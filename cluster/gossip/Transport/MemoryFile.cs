@@ -1,4 +1,5 @@
 using System.Text;
+using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Storage;
 using Marekvs.Cluster.Gossip.Membership;
 using Microsoft.Extensions.Logging;
@@ -48,13 +49,19 @@ internal sealed class MemoryFile(string directory, ILogger logger)
     {
         if (memory.Generation == _written.Generation && memory.Region == _written.Region && memory.Peers.SequenceEqual(_written.Peers) &&
             memory.IsRemoved == _written.IsRemoved && memory.Removals.SequenceEqual(_written.Removals) &&
-            _written.Members is { } members && memory.Members!.SequenceEqual(members))
+            memory.Left.SequenceEqual(_written.Left) && _written.Members is { } members && memory.Members!.SequenceEqual(members))
         {
             return;
         }
 
         try
         {
+            string marker = Path.Combine(directory, ClusterContext.RemovedFileName);
+            if (memory.IsRemoved && !File.Exists(marker))
+            {
+                Replace(marker, "");
+            }
+
             Replace(_path, memory.Format());
             (_written, _hasFailed) = (memory, false);
         }

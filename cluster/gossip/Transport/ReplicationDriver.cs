@@ -36,6 +36,7 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
     private const long QuietAfter = 2000;
     private const long FiguresEvery = 500;
     private const long ProgressEvery = 5000;
+    private const long SaveAbsentEvery = 2000;
 
     private readonly ClusterContext _context;
     private readonly GossipSettings _settings;
@@ -57,6 +58,7 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
     private readonly OutgoingBatches _batches = new();
     private readonly CatchUp _catchUp;
     private readonly Complaints _complaints;
+    private readonly AbsenceFile _absences;
     private readonly ComparisonThread _comparisons;
     private readonly ApplyThreads _applyThreads;
     private readonly PeerBudget _budget;
@@ -78,6 +80,10 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
     private long _busyAt;
     private long _seenEnd;
     private long _lockRefusals;
+    private long _connections;
+    private long _saveAbsentAt;
+    private Task _savingAbsent = Task.CompletedTask;
+    private bool _hadAbsent = true;
     private Drain? _drain;
     private int _isWoken;
 
@@ -115,6 +121,8 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
             Applies = new ApplyQueues(context.Replica, _applyThreads.Schedule) { Undelivered = _undelivered },
             Wake = Wake,
         };
+        _absences = new AbsenceFile(context.Directory, _complaints);
+        _replicator.Stability.Restore(_absences.Load(isCurrent: identity.Current.Stage == AffiliationStage.Member));
         _publication = new Publication(context.Messages, outbox, _budget, NotificationRoom, Wake);
         _routed = new RoutedTraffic(context.Replica.Origin.Node, context.Executor, new RoutingOptions { Budget = _budget }, _replicator, outbox, Wake);
         _routed.Protocol.Unsent.Backlog = Backlog;
@@ -225,6 +233,9 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
     /// <inheritdoc cref="ICluster.AbsentKnowThrough"/>
     public Stamp AbsentKnowThrough => _replicator.Stability.AbsentKnowThrough;
 
+    /// <inheritdoc cref="StabilityTracker.ReadAbsent"/>
+    public Dictionary<ushort, Stamp> Absent => _replicator.Stability.ReadAbsent();
+
     /// <inheritdoc cref="ICluster.ReceivedThrough"/>
     public long ReceivedThrough(VersionVector applied) => _replicator.Progress.ReceivedThrough(applied);
 
@@ -268,7 +279,11 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
         _ => null,
     };
 
-    void IMeshSink.Up(MeshLink link) => Add(new MeshEvent(link.Node, MeshEventKind.Up, [], link));
+    void IMeshSink.Up(MeshLink link)
+    {
+        _absences.NoteConnection(link.Node);
+        Add(new MeshEvent(link.Node, MeshEventKind.Up, [], link));
+    }
 
     void IMeshSink.Down(ushort node) => Add(new MeshEvent(node, MeshEventKind.Down, []));
 
@@ -520,6 +535,7 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
                 FollowView(Now);
                 _batches.Connect(happened.Link!);
                 _conversations.Connect(happened.Node, Now);
+                _connections++;
                 _catchUp.Forget(happened.Node);
                 break;
             case MeshEventKind.Part:
@@ -598,6 +614,7 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
             CheckRestore();
         }
 
+        SaveAbsent(now);
         if (_view is not null && _keeper.IsSettled)
         {
             if (_catchUp.Look(_view, _replicator.Sessions))
@@ -632,6 +649,21 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
         if (!_context.Replica.IsSavingIncarnation)
         {
             _batches.Send();
+        }
+    }
+
+    private void SaveAbsent(long now)
+    {
+        if (_view is not null && now >= _saveAbsentAt && _savingAbsent.IsCompleted)
+        {
+            _saveAbsentAt = now + SaveAbsentEvery;
+            (Dictionary<ushort, Stamp> absent, long connections) = (Absent, _connections);
+            if (_hadAbsent || absent.Count > 0)
+            {
+                _savingAbsent = _comparisons.Read(() => _absences.Save(absent, connections));
+            }
+
+            _hadAbsent = absent.Count > 0;
         }
     }
 

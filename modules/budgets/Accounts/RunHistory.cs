@@ -17,7 +17,7 @@ namespace Marekvs.Modules.Budgets.Accounts;
 /// <param name="store">Replaces the file, durably.</param>
 internal sealed class RunHistory(ulong run, INodeJournal journal, Func<string> clusterId, Action<byte[]> store)
 {
-    public const string FileName = "budget-runs";
+    public const string FileName = DataLayout.BudgetRuns;
     public const byte Format = 1;
 
     private const long Running = -1;

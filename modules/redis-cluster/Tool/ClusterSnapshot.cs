@@ -48,6 +48,17 @@ internal sealed record ClusterSnapshot(InfoFields Entry, IReadOnlyList<ClusterNo
     /// <summary>Those of them whose view of the cluster is current.</summary>
     public IEnumerable<ClusterNode> Serving => Answering.Where(node => node.Info!["cluster_refusal"] is null);
 
+    /// <summary>The members for which some node retains data, with the seconds since their last contact.</summary>
+    public (int Id, double Seconds)[] Absent =>
+    [
+        .. Serving.SelectMany(node => node.Info!.Lines("absent"))
+            .GroupBy(line => line.Number, line => line.Fields.Number("seconds") ?? 0)
+            .Select(member => (member.Key, member.Min())).Order(),
+    ];
+
+    /// <summary>The most tombstones that one node retains for them.</summary>
+    public long RetainedTombstones => (long)(Serving.Max(node => node.Info!.Number("cluster_retained_tombstones")) ?? 0);
+
     /// <summary>The Unix time of the last backup: 0 for never, null if no node reports it.</summary>
     public double? LastBackup => Answering.Max(node => node.Info!.Number("last_cluster_backup_time"));
 

@@ -18,7 +18,7 @@ internal sealed class HealthCheck(ClusterSnapshot cluster, TimeSpan backupAgeMax
         .. cluster.Nodes.SelectMany(CheckMembership).Concat(cluster.Answering.SelectMany(CheckNode))
             .Concat(cluster.Serving.GroupBy(node => node.Region).SelectMany(CheckPartitions))
             .Concat(CheckProtocols()).Concat(CheckReplication()).Concat(CheckClocks()).Concat(CheckAgreement()).Concat(CheckBackups())
-            .OrderBy(finding => finding.Severity),
+            .Concat(CheckDeparted()).OrderBy(finding => finding.Severity),
     ];
 
     private IEnumerable<Finding> CheckMembership(ClusterNode node)
@@ -61,6 +61,14 @@ internal sealed class HealthCheck(ClusterSnapshot cluster, TimeSpan backupAgeMax
                 "Run the same version and modules on all nodes.");
         }
     }
+
+    /// <summary>Members that have left are not in the table.</summary>
+    private IEnumerable<Finding> CheckDeparted() =>
+        from member in cluster.Absent
+        where cluster.Nodes.All(node => node.Id != member.Id)
+        select new Finding(
+            Notice, "node_left", $"Node {member.Id} has left, and data is retained for its return.",
+            $"If it is gone for good: marekvs cluster remove {member.Id}");
 
     private static IEnumerable<Finding> CheckNode(ClusterNode node)
     {

@@ -25,7 +25,7 @@ internal sealed class NodeRemoval(NodeClient client, TimeProvider time)
         return new ToolResult(
             Array.TrueForAll(unconfirmed, node => node.State == "down") ? ExitCode.Ok : ExitCode.Warning,
             [
-                $"Node {id} is removed. Delete it from the seed lists. It can rejoin only with an empty data directory.",
+                $"Node {id} is removed. Delete it from the seed lists. If it is started again, it rejoins empty.",
                 .. unconfirmed.Select(node => $"Node {node.Id} has not confirmed that. It learns of it when it next reaches another node."),
             ],
             new JsonObject { ["removed"] = id, ["unconfirmed"] = new JsonArray([.. unconfirmed.Select(node => (JsonNode)node.Id)]) });

@@ -46,9 +46,13 @@ internal sealed class StatusReport(ClusterSnapshot cluster, Finding[] findings)
             $"Replicas:    {cluster.Replicas} configured{(FewestReplicas is { } fewest ? $", at least {(int)fewest} of each partition" : "")}",
             $"Last backup: {backup}",
             $"Archive:     {Archive ?? Unknown}{(ArchiveLag is { } lag ? $", {Units.Duration(lag)} behind" : "")}",
+            .. cluster.Absent.Length == 0 ? [] : new[] { $"Retained:    {DescribeRetained()}" },
             .. findings.SelectMany(finding => new[] { "", $"{finding.Severity}: {finding.Problem}", $"  {finding.Remedy}" }),
         ];
     }
+
+    private string DescribeRetained() => $"up to {cluster.RetainedTombstones} tombstones per node, for " + string.Join(
+        ", ", cluster.Absent.Select(member => $"node {member.Id} (absent for {Units.Duration(member.Seconds)})"));
 
     /// <summary>Columns without any value are left out.</summary>
     private IEnumerable<string> WriteTable()
@@ -78,6 +82,9 @@ internal sealed class StatusReport(ClusterSnapshot cluster, Finding[] findings)
         ["lastBackupTime"] = cluster.LastBackup,
         ["archiveStatus"] = Archive,
         ["archiveLagSeconds"] = ArchiveLag,
+        ["retainedTombstones"] = cluster.RetainedTombstones,
+        ["absent"] = new JsonArray(
+            [.. cluster.Absent.Select(member => new JsonObject { ["node"] = member.Id, ["seconds"] = member.Seconds })]),
         ["nodes"] = new JsonArray([.. cluster.Nodes.Select(node => new JsonObject
         {
             ["node"] = node.Id,

@@ -26,8 +26,8 @@ public sealed class MemberMapTests
         int exchanges = 0;
         while (newcomer.Records.Count <= Count)
         {
-            List<DigestLine> digest = newcomer.Digest(Room, _ => true, random, out bool isWhole);
-            foreach (MemberDelta delta in old.DeltasFor(new GossipBody(Affiliation.None, isWhole, digest, []), Room / 2, _ => true, random))
+            List<DigestLine> digest = newcomer.Digest(Room, random, out bool isWhole);
+            foreach (MemberDelta delta in old.DeltasFor(new GossipBody(Affiliation.None, isWhole, digest, []), Room / 2, random))
             {
                 var record = new MemberRecord(delta.Number, delta.Generation);
                 Assert.IsTrue(record.Apply(delta));
@@ -50,7 +50,7 @@ public sealed class MemberMapTests
 
         var body = new GossipBody(Affiliation.None, IsWhole: false, [new DigestLine(50, 7, 0, 0)], []);
 
-        Assert.AreEqual(50, map.DeltasFor(body, Room, _ => true, new Random(1))[0].Number);
+        Assert.AreEqual(50, map.DeltasFor(body, Room, new Random(1))[0].Number);
     }
 
     private static MemberRecord Node(ushort number)

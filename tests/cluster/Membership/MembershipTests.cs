@@ -260,6 +260,34 @@ public sealed class MembershipTests
         cluster.RunUntil(() => fresh.Protocol.View is { Members.Count: 3, Unmet.Count: 0 }, within: 10_000);
     }
 
+    [TestMethod]
+    [DataRow(false)]
+    [DataRow(true)]
+    public void Member_ThatIsAway_IsRememberedOverRestartsOfAllOthers_UntilItIsRemoved(bool hasLeft)
+    {
+        var cluster = new SimulatedCluster(seed: 13);
+        cluster.Form(3);
+        cluster.Node(3).Protocol.Enter(hasLeft ? MemberState.Left : MemberState.Active, cluster.Now);
+        cluster.Run(2000);
+        cluster.Crash(cluster.Node(3));
+        cluster.Run(2 * 3_600_000);
+        Assert.AreEqual(hasLeft ? MemberState.Left : MemberState.Down, cluster.Node(1).Sees(3));
+
+        for (int restarts = 0; restarts < 3; restarts++)
+        {
+            SimulatedNode[] old = [cluster.Node(1), cluster.Node(2)];
+            Array.ForEach(old, cluster.Crash);
+            Array.ForEach(old, node => cluster.Start(node.Number, memory: PeerMemory.Parse(node.Protocol.Memory.Format())));
+            cluster.Run(20_000);
+            ClusterView view = cluster.Node(1).Protocol.View;
+            Assert.AreEqual((hasLeft ? 0 : 3, hasLeft ? 3 : 0), (view.Unmet.SingleOrDefault(), view.Departed.SingleOrDefault()));
+        }
+
+        Assert.IsNull(cluster.Node(1).Protocol.Remove("3", partitionsAtRisk: 0, cluster.Now));
+        cluster.RunUntil(() => cluster.Node(2).Protocol.View is { Unmet: [], Departed: [], Removed: [3] }, within: 5000);
+        Assert.AreEqual(1, cluster.Node(2).Protocol.Memory.Members!.Single());
+    }
+
     /// <summary>Older versions wrote down only where the others were.</summary>
     [TestMethod]
     public void Node_WithoutAListOfMembers_TakesThoseWhoseWritesItHas()

@@ -16,6 +16,9 @@ public sealed class ClusterStatusTests
     [TestMethod]
     [DataRow("", "", 0, "", "Last backup: unknown")]
     [DataRow("member3:state=down,peer_silence_seconds=600", null, 2, "node_down", "last seen 10 min ago")]
+    [DataRow("member3:state=down absent3:seconds=600 cluster_retained_tombstones:12", null, 2, "node_down",
+        "Retained:    up to 12 tombstones per node, for node 3 (absent for 10 min)")]
+    [DataRow("absent4:seconds=600", "", 0, "node_left", "marekvs cluster remove 4")]
     [DataRow("member3:state=down", "", 3, "node_isolated", "Node 3 is running")]
     [DataRow("cluster_protocol_conflict:1", "", 3, "protocol_mismatch", "The log of node 1 has the address")]
     [DataRow("member3:state=down", "cluster_protocol:15", 3, "protocol_mismatch", "Stop all nodes, upgrade them")]

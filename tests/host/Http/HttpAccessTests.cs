@@ -105,6 +105,18 @@ public sealed class HttpAccessTests
     }
 
     [TestMethod]
+    [DataRow("+shutdown", 403)]
+    [DataRow("+cluster -cluster|remove", 403)]
+    [DataRow("+cluster|remove", null)]
+    public async Task Change_ThatIsASubcommand_NeedsTheRightToIt(string rules, int? status)
+    {
+        await using TestNode node = TestNode.Draw(
+            [.. AclNode.Modules, "redis-cluster"], ("MAREKVS_USERS", $"tool on >secret {rules}"));
+
+        Assert.AreEqual(status, Access(node).CheckChange(Request("127.0.0.1", "", "tool:secret"), "CLUSTER|REMOVE")?.Status);
+    }
+
+    [TestMethod]
     public async Task Refusals_AreInTheLogOfUsers()
     {
         await using TestNode node = TestNode.Draw(AclNode.Modules, ("MAREKVS_USERS", Users));

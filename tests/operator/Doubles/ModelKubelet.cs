@@ -25,6 +25,9 @@ internal sealed class ModelKubelet : IKubelet
     /// <summary>Nodes whose machine is gone.</summary>
     public HashSet<int> Lost { get; } = [];
 
+    /// <summary>Members that were scaled away, and have not been removed from the cluster.</summary>
+    public HashSet<int> Absent { get; } = [];
+
     /// <summary>What was done to nodes, such as "start 4" or "remove 4".</summary>
     public List<string> History { get; } = [];
 
@@ -56,6 +59,7 @@ internal sealed class ModelKubelet : IKubelet
             _migrated.Add(id);
         }
 
+        Absent.Remove(id);
         Starts.Add(container.Env);
         return Changed($"start {id}");
     }
@@ -73,6 +77,7 @@ internal sealed class ModelKubelet : IKubelet
                 $"node {id} was stopped while copies were missing");
         }
 
+        Absent.UnionWith(isForGood ? [id] : []);
         return Changed($"{(isForGood ? "remove" : "stop")} {id}");
     }
 
@@ -118,7 +123,7 @@ internal sealed class ModelKubelet : IKubelet
             [.. _nodes.Keys.Select(peer => new MemberFacts(peer, IsServing(peer) ? "active" : "leaving", AreConnected(id, peer) ? 1 : 0))];
         NodeReport report = Distort(new NodeReport(
             new(id, IsServing(id) ? "serving" : node.Drains > 0 ? "draining" : "loading", UptimeSeconds: 100_000, Open: node.Version != HangingVersion),
-            new(node.Copying, 2, members),
+            new(node.Copying, 2, members, [.. Absent]),
             new(IsServing(id) ? "none" : "done", node.IsHandedOver), new(Writable: 1), new(0, MaxBytes: 100), new(0), new(0), node.Protocol));
         JsonObject status = JsonSerializer.SerializeToNode(report, JsonSerializerOptions.Web)!.AsObject();
         if (node.Protocol == 13)
@@ -145,10 +150,19 @@ internal sealed class ModelKubelet : IKubelet
 
     private sealed class Handler(ModelKubelet nodes) : HttpMessageHandler
     {
-        protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken) =>
-            Task.FromResult(new HttpResponseMessage(HttpStatusCode.OK)
+        protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+        {
+            Uri uri = request.RequestUri!;
+            if (request.Method == HttpMethod.Post && uri.PathAndQuery.Split('=') is ["/remove?node", string member])
             {
-                Content = JsonContent.Create(nodes.Answer(request.RequestUri!.Port, request.Method == HttpMethod.Post)),
+                Assert.IsTrue(nodes.Absent.Remove(int.Parse(member, provider: null)), $"node {member} is not absent");
+            }
+
+            return Task.FromResult(new HttpResponseMessage(HttpStatusCode.OK)
+            {
+                Content = JsonContent.Create(
+                    nodes.Answer(uri.Port, request.Method == HttpMethod.Post && uri.AbsolutePath == "/drain")),
             });
+        }
     }
 }

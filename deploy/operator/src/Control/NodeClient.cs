@@ -50,9 +50,9 @@ internal sealed class NodeClient(HttpMessageHandler handler, TimeProvider time) 
     }
 
     /// <exception cref="HttpRequestException">The node cannot be reached, or refuses.</exception>
-    public async Task DrainAsync(V1Pod pod, byte[] password, CancellationToken cancellation)
+    public async Task PostAsync(V1Pod pod, string path, byte[] password, CancellationToken cancellation)
     {
-        using var request = new HttpRequestMessage(HttpMethod.Post, Address(pod, "/drain"));
+        using var request = new HttpRequestMessage(HttpMethod.Post, Address(pod, path));
         request.Headers.Authorization = new("Basic", Convert.ToBase64String([.. "default:"u8, .. password]));
         using HttpResponseMessage response = await _http.SendAsync(request, cancellation);
         if (!response.IsSuccessStatusCode)
@@ -72,6 +72,7 @@ internal sealed class NodeClient(HttpMessageHandler handler, TimeProvider time) 
     {
         V1Container node = pod.Spec.Containers.Single(container => container.Name == Names.Container);
         string scheme = node.Env.Any(variable => variable is { Name: "MAREKVS_TLS_HTTP", Value: "true" }) ? "https" : "http";
-        return new UriBuilder(scheme, pod.Status.PodIP, node.Ports.Single(port => port.Name == Names.HttpPort).ContainerPort, path).Uri;
+        int http = node.Ports.Single(port => port.Name == Names.HttpPort).ContainerPort;
+        return new Uri(new UriBuilder(scheme, pod.Status.PodIP, http).Uri, path);
     }
 }

@@ -31,7 +31,8 @@ internal sealed class StepRunner(IKubernetes api, NodeClient nodes, Observation 
         Step.Expand(var volume, var size) => PatchAsync(volume, ("/spec/resources/requests/storage", size)),
         Step.Mark(var volume, var at) =>
             PatchAsync(volume, Annotation(volume, Names.RetiredAt, at?.ToString("O", CultureInfo.InvariantCulture))),
-        Step.Drain(var node) => nodes.DrainAsync(node.Pod, seen.Secrets[seen.Spec.SecretName].Data[Names.PasswordKey], cancellation),
+        Step.Drain(var node) => PostAsync(node, "/drain"),
+        Step.Remove(var node, int member) => PostAsync(node, $"/remove?node={member}"),
         Step.Restart(var node) => DeleteAsync(node.Pod),
         Step.RestartAll(var all) => Task.WhenAll(all.Select(node => DeleteAsync(node.Pod))),
 
@@ -42,6 +43,9 @@ internal sealed class StepRunner(IKubernetes api, NodeClient nodes, Observation 
         Step.SetFinalizer(bool isSet) => PatchAsync(seen.Cluster, ("/metadata/finalizers", Finalizers(isSet))),
         _ => throw new UnreachableException(),
     };
+
+    private Task PostAsync(ObservedNode node, string path) =>
+        nodes.PostAsync(node.Pod, path, seen.Secrets[seen.Spec.SecretName].Data[Names.PasswordKey], cancellation);
 
     private Task<V1Pod> DeleteAsync(V1Pod pod) => api.CoreV1.DeleteNamespacedPodAsync(
         pod.Name(), _space, new V1DeleteOptions { Preconditions = new() { Uid = pod.Uid() } }, cancellationToken: cancellation);

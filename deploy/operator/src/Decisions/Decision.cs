@@ -46,6 +46,9 @@ internal abstract record Step
 
     public sealed record Drain(ObservedNode Node) : Step;
 
+    /// <summary>Has a node remove a member from the cluster.</summary>
+    public sealed record Remove(ObservedNode Node, int Member) : Step;
+
     public sealed record Restart(ObservedNode Node) : Step;
 
     /// <summary>One request for each pod; the next round repeats those that fail.</summary>

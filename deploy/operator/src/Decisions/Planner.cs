@@ -39,6 +39,7 @@ internal static class Planner
         Scale(seen) ??
         Backups.BeginScheduled(seen) ??
         Volumes.AwaitExpansion(seen) ??
+        Volumes.GiveUp(seen) ??
         new Decision(Phase.Ready, "Every partition has all its replicas" + Backups.Remark(seen));
 
     private static Decision? Pause(Observation seen) =>

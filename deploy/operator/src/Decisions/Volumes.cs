@@ -43,17 +43,32 @@ internal static class Volumes
                 new Step.Mark(seen.Volumes[last], seen.Now))
             : null;
 
-    /// <summary>Keeps a node from starting on data so old that the others may have forgotten what they deleted since.</summary>
-    public static Decision? RefuseStale(Observation seen, int through)
-    {
-        string? setting = seen.Spec.Settings.GetValueOrDefault("MAREKVS_CLUSTER_FORGET_HOURS");
-        int hours = int.TryParse(setting, CultureInfo.InvariantCulture, out int given) ? given : DefaultForgetHours;
-        return seen.Volumes.Where(volume => volume.Key <= through && (seen.Now - RetiredAt(volume.Value))?.TotalHours >= hours)
+    /// <summary>Ends the membership of a node that was scaled away, once its volume will not be used again. Until then
+    /// the others retain data for it. Its pod is gone, so it cannot be serving.</summary>
+    public static Decision? GiveUp(Observation seen) => (
+        from node in seen.Nodes
+        from member in node.Report?.Cluster.Absent ?? []
+        where member > seen.Last && member < seen.First + RegionSpec.NodesMax
+        where seen.Volumes.GetValueOrDefault(member) is not { } volume || !WasBound(volume) || IsStale(seen, volume)
+        select new Decision(Phase.ScalingDown, $"Removing node {member} from the members", new Step.Remove(node, member)))
+        .FirstOrDefault();
+
+    /// <summary>Keeps a node from starting on data that the cluster has given up.</summary>
+    public static Decision? RefuseStale(Observation seen, int through) =>
+        seen.Volumes.Where(volume => volume.Key <= through && IsStale(seen, volume.Value))
             .Select(volume => new Decision(
                 Phase.Paused,
-                $"{volume.Value.Name()} was retired over {hours} hours ago and could bring deleted data back: delete it to continue"))
+                $"{volume.Value.Name()} was retired over {ForgetHours(seen)} hours ago, and its data cannot be used again: " +
+                "delete it to continue"))
             .FirstOrDefault();
-    }
+
+    private static bool IsStale(Observation seen, V1PersistentVolumeClaim volume) =>
+        (seen.Now - RetiredAt(volume))?.TotalHours >= ForgetHours(seen);
+
+    private static int ForgetHours(Observation seen) => int.TryParse(
+        seen.Spec.Settings.GetValueOrDefault("MAREKVS_CLUSTER_FORGET_HOURS"), CultureInfo.InvariantCulture, out int hours)
+        ? hours
+        : DefaultForgetHours;
 
     private static IEnumerable<V1PersistentVolumeClaim> OfMembers(Observation seen) =>
         seen.Volumes.Where(volume => volume.Key <= seen.Last).OrderBy(volume => volume.Key).Select(volume => volume.Value);
