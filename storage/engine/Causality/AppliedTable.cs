@@ -474,7 +474,10 @@ internal sealed class AppliedTable
     }
 
     /// <summary>Whether a partition has all that the common vector says of other origins than this node's.</summary>
-    public bool IsEven(ushort partition, Origin self)
+    /// <param name="partition">The partition.</param>
+    /// <param name="self">The origin of this node.</param>
+    /// <param name="except">Origins that have written nothing later than this do not count.</param>
+    public bool IsEven(ushort partition, Origin self, Stamp except = default)
     {
         if (_detachedCount == 0)
         {
@@ -483,7 +486,7 @@ internal sealed class AppliedTable
 
         lock (_lock)
         {
-            return !_detached.Contains(partition) || ReachesBase(partition, self);
+            return !_detached.Contains(partition) || ReachesBase(partition, self, except);
         }
     }
 
@@ -602,11 +605,11 @@ internal sealed class AppliedTable
         ? _detached.IsContinuous(partition, origin)
         : !_gaps.TryGetValue(origin, out StreamGap gap) || Of(partition, origin) >= gap.Floor;
 
-    private bool ReachesBase(ushort partition, Origin self)
+    private bool ReachesBase(ushort partition, Origin self, Stamp except = default)
     {
         foreach ((Origin origin, Stamp stamp) in _base.Entries)
         {
-            if (origin != self && _detached.Of(partition, origin) < stamp)
+            if (origin != self && stamp > except && _detached.Of(partition, origin) < stamp)
             {
                 return false;
             }

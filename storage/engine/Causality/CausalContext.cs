@@ -337,7 +337,12 @@ internal sealed class CausalContext
     {
         // Read first: the common vector may grow meanwhile.
         long through = _data.Unswept.IsStale(entry) ? 0 : ReapedThrough;
-        return (Presence.IsWhole(entry.Partition) ? Applied.IsEven(entry.Partition, Origin) : Presence.IsSeen(entry)) ? through : 0;
+
+        // A partition that was taken over from an absent member may lack its last writes. What they concern is retained.
+        bool isCurrent = Presence.IsWhole(entry.Partition)
+            ? Applied.IsEven(entry.Partition, Origin, except: AbsentKnowThrough)
+            : Presence.IsSeen(entry);
+        return isCurrent ? through : 0;
     }
 
     /// <summary>Something expired is removed. A copy may have missed that its life was prolonged, so what this node

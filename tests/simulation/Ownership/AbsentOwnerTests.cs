@@ -1,10 +1,13 @@
+using System.Text;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Storage.Engine;
+using Marekvs.Testing;
 
 namespace Marekvs.Simulation.Tests.Ownership;
 
 /// <summary>A sharded cluster goes on purging while one of its members is dead.</summary>
 [TestClass]
+[TestCategory(Tier.Integration)]
 public sealed class AbsentOwnerTests
 {
     [TestMethod]
@@ -35,16 +38,28 @@ public sealed class AbsentOwnerTests
             SimulatedNode holder = cluster.Active.First(node => MovingCluster.Holds(node, key));
             cluster.Run(holder, "INCR", key);
             cluster.Run(holder, "DEL", key);
+            cluster.Run(holder, "SET", key, "v");
         }
 
         Stamp written = cluster.Active.Max(node => node.Keyspace.Context.Clock.Last);
-        bool mayPurge(SimulatedNode node) =>
-            node.Keyspace.Context is CausalContext context && context.PurgeRule.MayPurge(written, written.UnixMilliseconds) &&
-            keys.Where(key => MovingCluster.Holds(node, key))
-                .All(key => context.Applied.IsEven(MovingCluster.PartitionOf(key), context.Origin));
-        cluster.Await(() => cluster.Active.All(mayPurge), () => "expiry waits for the dead node");
+        cluster.Run(500);
+        cluster.Await(
+            () => cluster.Active.All(node => keys.All(key => !MovingCluster.Holds(node, key) || MayPurge(node, key, written))),
+            () => "expiry waits for the dead node");
         cluster.Await(
             () => cluster.Active.Sum(node => node.Replica.TombstoneCount) == retained,
             () => $"tombstones: {string.Join(' ', cluster.Active.Select(node => node.Replica.TombstoneCount))}");
+    }
+
+    private static bool MayPurge(SimulatedNode node, string key, Stamp stamp)
+    {
+        (KeyspaceData data, CausalContext context) = (node.Keyspace.Data, node.Keyspace.Context);
+        byte[] name = Encoding.Latin1.GetBytes(key);
+        Shard shard = data.ShardOf(MovingCluster.PartitionOf(key));
+        lock (shard.Lock)
+        {
+            return context.PurgeRule.MayPurge(stamp, stamp.UnixMilliseconds) &&
+                context.ReapedThroughOf(shard.Find(data.HashOf(name), name)!) >= stamp.UnixMilliseconds;
+        }
     }
 }
