@@ -34,7 +34,9 @@ public sealed class TimeSeriesModule(SeriesIndexer indexer, IScatterGather clust
     private static readonly KeySpec Joins = KeySpec.Counted(1).Used(RO | Access);
 
     private static readonly KeyType Type = new(
-        SeriesRecords.TypeName, order: 80, isSingle: false, static _ => "raw", SeriesRecords.Metadata, SeriesRecords.Chunks, SeriesRecords.Writes, SeriesRecords.Markers)
+        SeriesRecords.TypeName, order: 80, isSingle: false, static _ => "raw",
+        SeriesRecords.Metadata, SeriesRecords.Chunks, SeriesRecords.Writes, SeriesRecords.Markers,
+        SeriesRecords.Counter)
     {
         Rdb = RdbForm.OfModule(new RdbModuleType(SeriesRecords.TypeName, version: 8, newestVersion: 9), SeriesRdbWriter.Write, SeriesRdbReader.Read),
         Propagate = SeriesPropagation.Write,

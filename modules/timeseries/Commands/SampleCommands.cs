@@ -91,20 +91,31 @@ internal static class SampleCommands
         Series? series = SeriesArguments.OpenOrNull(call);
         double amount = args.Number(2) ?? throw Errors.Of("invalid increase/decrease value");
         int at = args.Find("TIMESTAMP", 3);
-        long timestamp = at < 0 || args.Is(at + 1, "*") ? call.TimeOfDay : args.Timestamp(at + 1) ?? throw Errors.Of("invalid timestamp");
+        bool isNow = at < 0 || args.Is(at + 1, "*");
+        long timestamp = isNow ? call.TimeOfDay : args.Timestamp(at + 1) ?? throw Errors.Of("invalid timestamp");
 
         // A Redis master appends the timestamp that it has chosen, which is no label.
         series ??= SeriesArguments.Create(call.Open(args[1]), call.Keyspace.IsOfMaster && at == args.Count - 2 ? new CommandArgs(args.Bytes, args.Ranges[..at]) : args, from: 3);
         Sample last = series.Last ?? default;
+        if (isNow && !call.Keyspace.IsAlone && last.Timestamp <= call.Keyspace.NewestMilliseconds)
+        {
+            // The last sample may come from a node whose clock is ahead.
+            timestamp = Math.Max(timestamp, last.Timestamp);
+        }
+
         return timestamp < last.Timestamp ? throw Errors.WithoutCode("timestamp must be equal to or higher than the maximum existing timestamp")
             : double.IsNaN(last.Value) ? throw Errors.Of("cannot increment/decrement NaN value")
-            : AddOne(series, new Sample(timestamp, last.Value + (sign * amount)), DuplicatePolicy.Last, KeyspaceEvents.Generic, eventName);
+            : AddOne(
+                series, new Sample(timestamp, last.Value + (sign * amount)), DuplicatePolicy.Last,
+                KeyspaceEvents.Generic, eventName, sign * amount);
     }
 
-    private static Reply AddOne(Series series, Sample sample, DuplicatePolicy policy, KeyspaceEvents eventClass, string eventName)
+    private static Reply AddOne(
+        Series series, Sample sample, DuplicatePolicy policy, KeyspaceEvents eventClass, string eventName,
+        double? amount = null)
     {
         var writer = new SeriesWriter(series);
-        if (writer.Add(ref sample, policy) is { } error)
+        if (writer.Add(ref sample, policy, amount) is { } error)
         {
             return Reply.Error(error);
         }

@@ -16,6 +16,10 @@ internal sealed class SeriesPropagation(Series series, ReplicaCommands commands)
     /// <summary>Beyond this distance, seeking is cheaper than reading on.</summary>
     private const int SkippedSamplesMax = 256;
 
+    /// <summary>An increment changes all later samples of a counter. Those before the newest few are sent when they are
+    /// sealed.</summary>
+    private const int RecountedSamplesMax = 32;
+
     public static bool Write(Key key, KeyChange change, ReplicaCommands commands)
     {
         var propagation = new SeriesPropagation(new Series(key), commands);
@@ -85,11 +89,16 @@ internal sealed class SeriesPropagation(Series series, ReplicaCommands commands)
     private bool TryWriteSamples(KeyChange change)
     {
         (HashSet<(long, ulong)> sealedChanges, List<long> changed) = ([], []);
+        long? recounted = null;
         foreach (ElementChange element in change.Elements)
         {
             if (element.Kind == SeriesRecords.Writes)
             {
                 changed.Add(SeriesRecords.TimestampOfWrite(element.Name));
+            }
+            else if (element.Kind == SeriesRecords.Counter)
+            {
+                recounted = Math.Min(recounted ?? long.MaxValue, WritePosition.In(element.Name).Timestamp);
             }
             else if (element.Kind == SeriesRecords.Chunks && element.IsRemoved && !element.PayloadBefore.IsEmpty && IsVacant(element, out long first, out long last))
             {
@@ -117,8 +126,22 @@ internal sealed class SeriesPropagation(Series series, ReplicaCommands commands)
             }
         }
 
+        if (recounted is { } from)
+        {
+            AddRecounted(from, changed);
+        }
+
         WriteSamples(changed.Concat(sealedChanges.Select(static one => one.Item1)).Where(timestamp => timestamp >= series.Floor).Order().Distinct());
         return true;
+    }
+
+    private void AddRecounted(long from, List<long> changed)
+    {
+        ElementCursor writes = series.Key.Scan(SeriesRecords.Writes, reverse: true);
+        for (int i = 0; i < RecountedSamplesMax && writes.MoveNext() && SampleWrite.At(writes).Timestamp >= from; i++)
+        {
+            changed.Add(SampleWrite.At(writes).Timestamp);
+        }
     }
 
     /// <summary>Whether the range of a removed chunk has no sample left.</summary>

@@ -6,6 +6,7 @@ namespace Marekvs.Modules.TimeSeries.Records;
 /// <summary>Walks a range of a series: merges its lanes, and applies the unsealed writes. A write to the series invalidates it.</summary>
 internal sealed class SampleCursor
 {
+    private readonly Series _series;
     private readonly LaneCursor[] _lanes;
     private readonly ElementCursor? _writes;
     private readonly List<SampleWrite> _equal = [];
@@ -16,7 +17,7 @@ internal sealed class SampleCursor
 
     public SampleCursor(Series series, long from, long to, bool reverse = false, bool sealedOnly = false)
     {
-        (_from, _to, _reverse) = (from, to, reverse);
+        (_series, _from, _to, _reverse) = (series, from, to, reverse);
         _lanes = new LaneCursor[from <= to ? series.Lanes.Count : 0];
         for (int i = 0; i < _lanes.Length; i++)
         {
@@ -66,13 +67,13 @@ internal sealed class SampleCursor
             }
             else
             {
-                value = write.Policy.Apply(value, write.Value);
+                value = write.ApplyTo(value, _series);
             }
         }
 
         for (int i = _equal.Count - 1; i >= 0; i--)
         {
-            value = _equal[i].Policy.Apply(value, _equal[i].Value);
+            value = _equal[i].ApplyTo(value, _series);
         }
 
         _equal.Clear();

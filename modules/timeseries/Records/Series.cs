@@ -12,6 +12,7 @@ internal sealed class Series
 
     private readonly KeyHandle _handle;
     private List<Deletion>? _deletions;
+    private CounterLog? _counter;
     private long? _lastTimestamp;
 
     public Series(Key key)
@@ -58,10 +59,14 @@ internal sealed class Series
 
     public List<Deletion> Deletions => _deletions ??= ReadDeletions();
 
+    public CounterLog Counter => _counter ??= new CounterLog(this);
+
+    public bool HasCounter => Key.CountOf(SeriesRecords.Counter) > 0;
+
     public bool HasWrites => Key.CountOf(SeriesRecords.Writes) > 0;
 
-    /// <summary>Whether all samples are in chunks that no deletion hides.</summary>
-    public bool IsSealed => !HasWrites && Deletions.Count == 0;
+    /// <summary>Whether all samples are in chunks that no deletion hides, and no increments are kept.</summary>
+    public bool IsSealed => !HasWrites && Deletions.Count == 0 && !HasCounter;
 
     public long LastTimestamp
     {
@@ -188,7 +193,7 @@ internal sealed class Series
     }
 
     /// <summary>Forgets what was derived from samples and deletions, after some were removed.</summary>
-    public void Refresh() => (_deletions, _lastTimestamp) = (null, null);
+    public void Refresh() => (_deletions, _counter, _lastTimestamp) = (null, null, null);
 
     private List<Deletion> ReadDeletions()
     {

@@ -16,6 +16,8 @@ namespace Marekvs.Modules.TimeSeries.Records;
 ///            'z'                        LabelSet
 /// Chunks     lane | first timestamp     Chunk
 /// Writes     timestamp | dot            DuplicatePolicy u8 | value f64
+/// Counter    'b' timestamp | dot        CounterBase: value f64 | lane, or nothing
+///            'i' run | timestamp | dot  Increment: before f64 | total f64 | sum f64 | value f64
 /// Markers    'd' lane | dot             from i64 | to i64, the range of a TS.DEL
 ///            'k'                        none; its writer is the node that seals
 /// </code>
@@ -30,8 +32,10 @@ internal static class SeriesRecords
     public const byte Labels = (byte)'z';
     public const byte Deletion = (byte)'d';
     public const byte Claim = (byte)'k';
+    public const byte Base = (byte)'b';
+    public const byte Increment = (byte)'i';
+    public const int DotBytes = 12;
 
-    private const int DotBytes = 12;
     private const int NameBytes = DotBytes + sizeof(long);
 
     public static readonly RecordKind Metadata = new((byte)'B', "series metadata") { IsScannedOften = true, Test = IsMetadata };
@@ -49,8 +53,10 @@ internal static class SeriesRecords
         IsQueued = true,
         IsRanked = true,
         Test = static (name, payload) => name.Length == NameBytes && TimestampOfWrite(name) >= 0 && payload.Length == 1 + sizeof(double) &&
-            payload[0] is >= (byte)DuplicatePolicy.Block and <= (byte)DuplicatePolicy.Replace,
+            payload[0] is >= (byte)DuplicatePolicy.Block and <= (byte)DuplicatePolicy.Count,
     };
+
+    public static readonly RecordKind Counter = new((byte)'T', "series counter") { IsRanked = true, Test = IsCounter };
 
     public static readonly RecordKind Markers = new((byte)'F', "series marker") { IsDependent = true, Test = IsMarker };
 
@@ -104,6 +110,13 @@ internal static class SeriesRecords
         [Labels] => LabelSet.Read(payload).Count > 0,
         _ => false,
     };
+
+    private static bool IsCounter(ReadOnlySpan<byte> name, ReadOnlySpan<byte> payload) => name switch
+    {
+        [Base, ..] => name.Length == 1 + NameBytes && payload.Length is sizeof(double) or sizeof(double) + DotBytes,
+        [Increment, ..] => name.Length == 1 + DotBytes + NameBytes && payload.Length == Records.Increment.PayloadBytes,
+        _ => false,
+    } && WritePosition.In(name).Timestamp >= 0;
 
     private static bool IsMarker(ReadOnlySpan<byte> name, ReadOnlySpan<byte> payload) =>
         name is [Claim] || (name is [Deletion, ..] && name.Length == 1 + (2 * DotBytes) && Records.Deletion.Read(name, payload, default).IsValid);

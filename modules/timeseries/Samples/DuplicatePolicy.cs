@@ -12,6 +12,10 @@ internal enum DuplicatePolicy : byte
 
     /// <summary>Used by compaction rules. Unlike <see cref="Last"/>, it also writes NaN over a number.</summary>
     Replace = 7,
+
+    /// <summary>Used by increments in a cluster. It is <see cref="Last"/> with the value of the series'
+    /// counter.</summary>
+    Count = 8,
 }
 
 internal static class DuplicatePolicies

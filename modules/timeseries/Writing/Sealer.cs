@@ -28,6 +28,10 @@ internal sealed class Sealer
     /// <summary>Fewer writes are not worth rewriting a chunk.</summary>
     private const int WritesMin = 32;
 
+    /// <summary>Increments of one timestamp replace each other's writes, so their own records have to start the
+    /// work.</summary>
+    private const int CounterRecordsMin = 64;
+
     private const int WritesPerStep = 2048;
     private const int DeletionsPerStep = 16;
 
@@ -58,6 +62,10 @@ internal sealed class Sealer
         if (Rules.Length == 0)
         {
             Retention.Trim(_series);
+            if (_series.Options.Retention > 0 && new CounterWriter(_series).Compact(Stamp.Zero))
+            {
+                return SealStatus.More;
+            }
         }
 
         if (_series.Lanes.Count == 0 || !HasWork())
@@ -69,7 +77,7 @@ internal sealed class Sealer
         {
             bool isCutShort = ApplyDeletions() || SealWrites();
             Retention.Trim(_series);
-            if (isCutShort)
+            if (CompactCounter() || isCutShort)
             {
                 return SealStatus.More;
             }
@@ -86,7 +94,9 @@ internal sealed class Sealer
 
     private bool HasWork()
     {
-        if (_series.Deletions.Count > 0 || Key.CountOf(SeriesRecords.Writes) >= (_series.Call.IsAlone ? 1 : WritesMin))
+        if (_series.Deletions.Count > 0 ||
+            Key.CountOf(SeriesRecords.Writes) >= (_series.Call.IsAlone ? 1 : WritesMin) ||
+            Key.CountOf(SeriesRecords.Counter) >= (_series.Call.IsAlone ? 1 : CounterRecordsMin))
         {
             return true;
         }
@@ -99,6 +109,19 @@ internal sealed class Sealer
         long sealedLast = _series.LastSealed?.Timestamp ?? long.MaxValue;
         return Retention.HasExpiredChunks(_series) || Array.Exists(Rules, rule => Math.Min(first, sealedLast) < rule.Buckets.FirstIn(_series.LastTimestamp) ||
             (rule.Aggregator == Aggregator.TimeWeighted && first <= sealedLast && sealedLast != long.MaxValue));
+    }
+
+    /// <returns>Whether more may be left.</returns>
+    private bool CompactCounter()
+    {
+        var counter = new CounterWriter(_series);
+        if (!_series.Call.IsAlone || _series.HasWrites)
+        {
+            return counter.Compact(_stable);
+        }
+
+        counter.Clear();
+        return false;
     }
 
     /// <summary>A stable claim is exclusive: every other node has seen it, and all that they sealed before is here.</summary>
@@ -169,18 +192,20 @@ internal sealed class Sealer
         {
             if (samples.Count > 0 && samples[^1].Timestamp == write.Timestamp)
             {
-                samples[^1] = samples[^1] with { Value = write.Policy.Apply(samples[^1].Value, write.Value) };
+                samples[^1] = samples[^1] with { Value = write.ApplyTo(samples[^1].Value, _series) };
                 continue;
             }
 
             Sample? old = write.Timestamp > sealedLast ? null : new SampleCursor(_series, write.Timestamp, write.Timestamp, sealedOnly: true).Next();
-            samples.Add(new Sample(write.Timestamp, write.Policy.Apply(old?.Value, write.Value)));
+            samples.Add(new Sample(write.Timestamp, write.ApplyTo(old?.Value, _series)));
         }
 
         new ChunkWriter(_series, _series.Lanes[^1]).Upsert(CollectionsMarshal.AsSpan(samples));
         foreach (Rule rule in writes.Count > 0 ? Rules : [])
         {
-            IEnumerable<long> timestamps = writes.Where(write => write.Timestamp >= rule.From || write.Stamp > rule.Created).Select(static write => write.Timestamp);
+            IEnumerable<long> timestamps = writes
+                .Where(write => write.Timestamp >= rule.From || write.Dot.Stamp > rule.Created)
+                .Select(static write => write.Timestamp);
             new Downsampler(_series, rule, floor).AfterWrites(timestamps, writes[^1].Timestamp > sealedLast ? sealedLast : Series.None);
         }
 
@@ -231,6 +256,11 @@ internal sealed class Sealer
                     new ChunkWriter(_series, lane).RemoveWhole(0, long.MaxValue);
                 }
             }
+        }
+
+        if (_series.Lanes.Count > 1)
+        {
+            used.UnionWith(_series.Counter.UsedLanes());
         }
 
         foreach (Dot lane in _series.Lanes.SkipLast(1).Except(used).ToArray())

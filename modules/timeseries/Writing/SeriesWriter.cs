@@ -21,8 +21,9 @@ internal sealed class SeriesWriter(Series series)
     /// <summary>Adds a client's sample, and updates the destinations that this node holds.</summary>
     /// <param name="sample">The sample; if it is ignored, it becomes the series' last one.</param>
     /// <param name="policy">What happens to an existing sample.</param>
+    /// <param name="amount">For an increment, what it has added to the last sample.</param>
     /// <returns>An error, or null.</returns>
-    public string? Add(ref Sample sample, DuplicatePolicy policy)
+    public string? Add(ref Sample sample, DuplicatePolicy policy, double? amount = null)
     {
         (long last, SeriesOptions options) = (series.LastTimestamp, series.Options);
         if (sample.Timestamp < series.Floor)
@@ -41,7 +42,7 @@ internal sealed class SeriesWriter(Series series)
         }
 
         bool followsNaN = Array.Exists(series.Rules, static rule => rule.Aggregator == Aggregator.TimeWeighted) && EndsWithNaN();
-        if (!TryStore(sample, policy))
+        if (!TryCount(sample, policy, amount) && !TryStore(sample, policy))
         {
             return Errors.Duplicate;
         }
@@ -84,7 +85,7 @@ internal sealed class SeriesWriter(Series series)
             return;
         }
 
-        bool isDirect = IsDirect;
+        (bool isDirect, bool isTail) = (IsDirect, to == series.LastTimestamp);
         series.Key.RenewDot();
         foreach (Dot lane in series.Lanes)
         {
@@ -104,6 +105,10 @@ internal sealed class SeriesWriter(Series series)
         }
 
         series.Refresh();
+        if (isTail && !isDirect)
+        {
+            new CounterWriter(series).AfterDelete();
+        }
     }
 
     public void Flush()
@@ -137,6 +142,42 @@ internal sealed class SeriesWriter(Series series)
         }
     }
 
+    /// <summary>Stores an increment so that it adds up with concurrent ones. A SUM into a counter's last sample is one
+    /// too.</summary>
+    /// <returns>False if the sample has to be stored as a value.</returns>
+    private bool TryCount(Sample sample, DuplicatePolicy policy, double? amount)
+    {
+        bool isAddend = policy == DuplicatePolicy.Sum && sample.Timestamp == series.LastTimestamp;
+        if ((amount is null && !isAddend) || IsDirect || (isAddend && !series.HasCounter))
+        {
+            return false;
+        }
+
+        Sample? last = series.Last;
+        Sample result = isAddend ? sample with { Value = (last?.Value ?? 0) + sample.Value } : sample;
+        if (!double.IsFinite(result.Value))
+        {
+            return false;
+        }
+
+        series.EnsureHead();
+        var counter = new CounterWriter(series);
+        if (last is { } previous)
+        {
+            counter.StartFrom(previous, NextWrite(NewestWrites(previous.Timestamp), previous.Timestamp));
+        }
+
+        if (last?.Timestamp == result.Timestamp)
+        {
+            RemoveSuperseded(result.Timestamp, DuplicatePolicy.Last);
+        }
+
+        series.LastTimestamp = result.Timestamp;
+        SampleWrite.Put(series.Key, result, DuplicatePolicy.Count);
+        counter.Add(result.Timestamp, amount ?? sample.Value);
+        return true;
+    }
+
     private bool TryStore(Sample sample, DuplicatePolicy policy)
     {
         series.EnsureHead();
@@ -149,7 +190,7 @@ internal sealed class SeriesWriter(Series series)
         series.LastTimestamp = sample.Timestamp;
         if (!IsDirect)
         {
-            SampleWrite.Put(series.Key, sample, policy);
+            Put(sample, policy, isUpsert: false);
             return true;
         }
 
@@ -181,10 +222,19 @@ internal sealed class SeriesWriter(Series series)
         else if (!IsDirect && (!isUnchanged || (policy is DuplicatePolicy.Sum or DuplicatePolicy.Last && !double.IsNaN(sample.Value))))
         {
             RemoveSuperseded(sample.Timestamp, policy);
-            SampleWrite.Put(series.Key, sample, policy);
+            Put(sample, policy, isUpsert: true);
         }
 
         return true;
+    }
+
+    private void Put(Sample sample, DuplicatePolicy policy, bool isUpsert)
+    {
+        SampleWrite.Put(series.Key, sample, policy);
+        if (series.HasCounter && sample.Timestamp == series.LastTimestamp)
+        {
+            new CounterWriter(series).AfterWrite(sample, isUpsert);
+        }
     }
 
     /// <summary>Keeps the writes of a frequently changed sample few. Addends must stay, since another node may be sealing them.</summary>

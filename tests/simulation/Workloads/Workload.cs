@@ -124,6 +124,7 @@ internal sealed class Workload(Random random, Oracle oracle, Action<string> trac
     public static IReadOnlyList<Family> Series() =>
     [
         new SeriesFamily(),
+        new SeriesCounterFamily(),
         new MixedFamily(
             "meter", "TS.ADD K T U ON_DUPLICATE SUM", "TS.ADD K 5 T ON_DUPLICATE MAX", "TS.ADD K U 1 DUPLICATE_POLICY LAST", "TS.MADD K U 1 L T 2 K 5 3", "TS.INCRBY K 1 TIMESTAMP U",
             "TS.DEL K 5 T", "TS.ALTER K RETENTION T LABELS a U", "TS.CREATERULE K L AGGREGATION avg 100", "TS.DELETERULE K L", "TS.SEAL K", "TS.SEAL K", "TS.SEAL K",
