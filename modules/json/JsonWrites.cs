@@ -62,7 +62,7 @@ internal static class JsonWrites
             value = rounded.WrittenMemory;
         }
 
-        var editor = new JsonEditor { IsUpdate = !mayAdd };
+        var editor = new JsonEditor { IsUpdate = !mayAdd, IsCreation = !mayReplace };
         return SetAt(call, 1, editor, value, "json.set", mayAdd, mayReplace) ? Reply.Ok : Reply.Nil;
     }
 

@@ -21,6 +21,10 @@ internal sealed class JsonEditor
     /// <summary>Whether the command replaces only values that exist: see <see cref="PutOptions.IsUpdate"/>.</summary>
     public bool IsUpdate { get; init; }
 
+    /// <summary>Whether the command only creates. Equal values that nodes create concurrently are then one
+    /// value.</summary>
+    public bool IsCreation { get; init; }
+
     /// <summary>Creates or replaces the document. The key keeps its time to live.</summary>
     public void SetRoot(Key key, ReadOnlyMemory<byte> value)
     {
@@ -127,6 +131,7 @@ internal sealed class JsonEditor
         uint origin = key.Dot.Origin.Value;
         SortedList<uint, JsonNumber> shares = node.Shares(key);
         JsonNumber sum = node.Sum(shares) + amount;
+        bool isFirst = !shares.ContainsKey(origin);
         shares[origin] = shares.GetValueOrDefault(origin, JsonNumber.Read(node.Value.Span)) + amount;
         if (key.Call.IsAlone || !shares[origin].IsStorable)
         {
@@ -137,6 +142,13 @@ internal sealed class JsonEditor
         byte[] name = [.. node.Prefix, 0, 0, 0, 0];
         BinaryPrimitives.WriteUInt32BigEndian(name.AsSpan(node.Prefix.Length), origin);
         Put(key, JsonRecords.Increment, name, shares[origin].Pack());
+        if (isFirst && node.IsShared)
+        {
+            // A delete removes this record for good, so a later share cannot carry deleted increments into an equal
+            // creation.
+            Put(key, JsonRecords.Increment, [.. name, 0], JsonNumber.Of(Int128.Zero).Pack());
+        }
+
         return node.Sum(shares);
     }
 
@@ -169,7 +181,9 @@ internal sealed class JsonEditor
         ReadOnlyMemory<byte> value,
         bool isEmpty = false)
     {
-        byte[] generation = Position.Encode(dot);
+        // The initial children of a split value are records, and would overwrite the other creator's changes to them.
+        bool isShared = IsCreation && !key.Call.IsAlone && !JsonRecords.IsSplit(value.Span);
+        byte[] generation = isShared ? JsonRecords.SharedGeneration(value.Span) : Position.Encode(dot);
         RecordKind kind = slot is [] ? JsonRecords.Root : JsonRecords.Part;
         Put(key, kind, name, Payload(generation, place, OwnPart(value.Span)), new PutOptions { IsUpdate = IsUpdate });
         if (!isEmpty)

@@ -59,6 +59,12 @@ internal sealed class JsonNode
     /// <summary>Identifies it within its document.</summary>
     public Guid PrefixHash => _prefixHash ??= new Guid(SHA256.HashData(Prefix).AsSpan(0, 16));
 
+    /// <summary>Whether it was created with a shared generation, so that a later creation can reuse its
+    /// prefix.</summary>
+    public bool IsShared => Head.Span is [> 0 and byte length, ..]
+        ? length == JsonRecords.SharedGenerationBytes
+        : Parent is { IsShared: true };
+
     /// <summary>Its record's payload before the value; empty if it is packed in its parent.</summary>
     private ReadOnlyMemory<byte> Head { get; init; }
 
@@ -138,11 +144,20 @@ internal sealed class JsonNode
     public SortedList<uint, JsonNumber> Shares(Key key)
     {
         SortedList<uint, JsonNumber> shares = [];
+        (uint Origin, JsonNumber Number)? share = null;
+        int length = Prefix.Length + sizeof(uint);
         for (ElementCursor cursor = key.Scan(JsonRecords.Increment, Prefix); cursor.MoveWithin(Prefix);)
         {
-            if (cursor.Element.Length == Prefix.Length + sizeof(uint))
+            if (cursor.Element.Length < length)
             {
-                shares[BinaryPrimitives.ReadUInt32BigEndian(cursor.Element[Prefix.Length..])] = JsonNumber.Read(cursor.Value.Payload);
+                continue;
+            }
+
+            uint origin = BinaryPrimitives.ReadUInt32BigEndian(cursor.Element[Prefix.Length..]);
+            share = cursor.Element.Length == length ? (origin, JsonNumber.Read(cursor.Value.Payload)) : share;
+            if (cursor.Element.Length == length + (IsShared ? 1 : 0) && share?.Origin == origin)
+            {
+                shares[origin] = share.Value.Number;
             }
         }
 

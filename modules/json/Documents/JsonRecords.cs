@@ -14,19 +14,23 @@ namespace Marekvs.Modules.Json.Documents;
 ///          prefix 1 position               an element that is not packed in its array
 ///          prefix 2 position               overrides a packed element
 /// tag 'i', prefix origin u32               a packed number: what it would be with that origin's increments alone
+///          prefix origin u32 0             under a shared generation: that number counts only beside this record
 ///
 /// payload = length generation | length position | packed value      no value: the packed child is removed
 /// prefix  = slot | length generation
 /// slot    = nothing for the root | the parent's prefix 3 (position | length name | 0xFE hash of a long name)
 /// </code>
-/// The generation is the dot of the write that set the value, and empty if that write also set its parent. The position in a
-/// payload orders the members of an object.
+/// The generation is the dot of the write that set the value, and empty if that write also set its parent. A value that
+/// NX has created in a cluster has a shared generation instead: a hash of the value, so that equal creations have the
+/// same children.
+/// The position in a payload orders the members of an object.
 /// </summary>
 internal static class JsonRecords
 {
     public const byte Children = 1;
     public const byte Overrides = 2;
     public const byte Descendants = 3;
+    public const int SharedGenerationBytes = 16;
 
     private const int PlainNameBytesMax = 24;
     private const int HashBytes = 16;
@@ -53,6 +57,8 @@ internal static class JsonRecords
     /// <summary>A container that is too large for one record is stored empty, with a record for each child.</summary>
     public static bool IsSplit(ReadOnlySpan<byte> value) => value.Length > Limits.JsonPackedBytesMax && Packed.IsContainer(value);
 
+    public static byte[] SharedGeneration(ReadOnlySpan<byte> value) => SHA256.HashData(value)[..SharedGenerationBytes];
+
     public static void WritePayload(RecordWriter writer, ReadOnlySpan<byte> generation, ReadOnlySpan<byte> position, ReadOnlySpan<byte> value)
     {
         Span<byte> payload = writer.Reserve(2 + generation.Length + position.Length + value.Length);
@@ -65,7 +71,8 @@ internal static class JsonRecords
     public static ReadOnlySpan<byte> ValueIn(ReadOnlySpan<byte> payload)
     {
         var reader = new RecordReader(payload);
-        reader.ReadBytes(reader.ReadByte() is (0 or Position.DotBytes) and byte length ? length : -1);
+        byte length = reader.ReadByte();
+        reader.ReadBytes(length is 0 or Position.DotBytes or SharedGenerationBytes ? length : -1);
         reader.ReadBytes(reader.ReadByte());
         return reader.ReadRest();
     }
