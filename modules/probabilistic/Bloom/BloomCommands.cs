@@ -221,7 +221,7 @@ internal static class BloomCommands
         int at = first;
         for (BloomOutcome outcome = default; at < call.Args.Count && outcome != BloomOutcome.Full; at++)
         {
-            outcome = filter.Add(key, call.Args[at]);
+            outcome = filter.Add(key, call.Args[at], left: call.Args.Count - at);
             ReadOnlySpan<byte> error = outcome == BloomOutcome.Full ? "ERR non scaling filter is full"u8 : "ERR problem inserting into filter"u8;
 
             // A Redis master also propagates the adds that it has refused.

@@ -13,8 +13,17 @@ internal sealed class BloomFilter
     /// <summary>Each sub-filter has this share of the error rate of the one before.</summary>
     public const double Tightening = 0.5;
 
-    /// <summary>The room that is left in a sub-filter for the items that other nodes are adding at the same time.</summary>
-    private const int ConcurrentItems = 1024;
+    /// <summary>Guests may have this part of a sub-filter's capacity unconfirmed. So each side of a network partition
+    /// can overfill it by that much.</summary>
+    private const int GuestDivisor = 16;
+
+    /// <summary>Each other node's sub-filters have this share of the error rates of the creator's.</summary>
+    private const double LaterWriterError = 0.125;
+
+    /// <summary>A node's new sub-filter has at least this part of the capacity of those of other nodes.</summary>
+    private const int GrowthDivisor = 8;
+
+    private const int SharedCapacityMin = 100;
 
     private const ulong WideSeed = 0xC6A4A7935BD1E995;
     private const uint NarrowSeed = 0x9747B28C;
@@ -37,25 +46,48 @@ internal sealed class BloomFilter
 
     public FilterImage Image => new([.. SubFilters.Select(static filter => (filter.Pages, filter.Id, filter.Bytes))]);
 
+    /// <summary>The sub-filter that the filter was created with; of concurrent creations, the largest.</summary>
+    private SubFilter First => SubFilters.FindLast(filter => filter.Level == SubFilters[0].Level)!;
+
     /// <param name="key">The key.</param>
     /// <param name="self">This node, if the command writes.</param>
     public static BloomFilter Open(Key key, ushort? self = null)
     {
         var filter = new BloomFilter();
         List<SubFilter> all = filter.SubFilters;
+        bool needsRoles = self is not null && !key.Call.IsAlone;
+        Stamp? stable = null;
+        (int withoutRole, bool isOwnWithoutRole) = (0, false);
         for (ElementCursor walk = key.Scan(Parts); walk.MoveNext();)
         {
             var part = SubFilter.Read(walk.Element, walk.Value.Payload);
-            if (all.Count > 0 && all[^1].Id == part.Id)
+            (long items, Tenancy? role) = (part.Items, part.Tenancy);
+            if (all.Count == 0 || all[^1].Id != part.Id)
             {
-                all[^1].Items += part.Items;
-            }
-            else
-            {
+                (part.Items, part.Tenancy, withoutRole, isOwnWithoutRole) = (0, null, 0, false);
                 all.Add(part);
             }
 
-            all[^1].OwnItems += SubFilter.NodeIn(walk.Element) == self ? part.Items : 0;
+            (SubFilter sub, bool isOwn) = (all[^1], SubFilter.NodeIn(walk.Element) == self);
+            sub.Items += items;
+            if (needsRoles && role is { IsOwner: false } guest)
+            {
+                stable ??= key.Call.StableThrough(key);
+                role = walk.Value.Dot.Stamp <= stable ? Tenancy.Settled(items) : guest.At(stable.Value);
+                sub.Unconfirmed += items - role.Value.Confirmed;
+            }
+
+            if (isOwn)
+            {
+                (sub.OwnItems, sub.Tenancy, isOwnWithoutRole) = (items, role, role is null);
+            }
+
+            // A part without a role, as a standalone node writes it, is the owner's unless there are several.
+            withoutRole += role is null ? 1 : 0;
+            if (isOwnWithoutRole)
+            {
+                sub.Tenancy = withoutRole == 1 ? Tenancy.Owner : Tenancy.Settled(sub.OwnItems);
+            }
         }
 
         all.Sort(static (left, right) => left.Level != right.Level ? left.Level - right.Level : (left.Capacity, left.Id).CompareTo((right.Capacity, right.Id)));
@@ -66,12 +98,16 @@ internal sealed class BloomFilter
     public void Append(Key key, SubFilter filter)
     {
         (filter.Id, filter.OwnItems, filter.IsTouched) = (SketchRecords.NewId(key), filter.Items, true);
+        filter.Tenancy = Tenancy.Owner;
         SubFilters.Add(filter);
     }
 
     public bool Contains(Key key, ReadOnlySpan<byte> item) => Find(key, item) is not null;
 
-    public BloomOutcome Add(Key key, ReadOnlySpan<byte> item)
+    /// <param name="key">The key.</param>
+    /// <param name="item">The item.</param>
+    /// <param name="left">The number of items that the command has yet to add, with this one.</param>
+    public BloomOutcome Add(Key key, ReadOnlySpan<byte> item, int left)
     {
         if (Find(key, item) is { } holder)
         {
@@ -84,7 +120,10 @@ internal sealed class BloomFilter
             return BloomOutcome.Known;
         }
 
-        SubFilter? target = SubFilters.FindLast(static filter => HasRoom(filter, ConcurrentItems)) ?? Grow(key) ?? SubFilters.FindLast(static filter => HasRoom(filter, 0));
+        // A node that follows a Redis master has to lay the filter out as that does.
+        SubFilter? target = key.Call.IsAlone || key.Call.IsOfMaster
+            ? LastWithRoom() ?? Grow(key, (double)Model.Capacity * Model.Expansion, Model.Error * Tightening)
+            : FirstOpen() ?? GrowOwn(key, left) ?? LastWithRoom();
         if (target is null)
         {
             return Model.Scales ? BloomOutcome.TooLarge : BloomOutcome.Full;
@@ -93,6 +132,7 @@ internal sealed class BloomFilter
         SetBits(key, target, item);
         target.Items++;
         target.OwnItems++;
+        target.Unconfirmed += target.IsOwn ? 0 : 1;
         return BloomOutcome.Added;
     }
 
@@ -107,8 +147,6 @@ internal sealed class BloomFilter
             }
         }
     }
-
-    private static bool HasRoom(SubFilter filter, int margin) => filter.Capacity - filter.Items > (filter.Items == filter.OwnItems ? 0 : margin);
 
     private static (ulong First, ulong Step) Hash(ReadOnlySpan<byte> item, bool isWide)
     {
@@ -133,11 +171,47 @@ internal sealed class BloomFilter
         }
     }
 
-    private SubFilter? Grow(Key key)
+    private SubFilter? LastWithRoom() => SubFilters.FindLast(static filter => filter.HasRoom);
+
+    /// <summary>The oldest sub-filter that this node may add to. Those of other concurrent creations are closed, since
+    /// each would add its error rate.</summary>
+    private SubFilter? FirstOpen()
+    {
+        for (int i = 0; i < SubFilters.Count; i++)
+        {
+            SubFilter filter = SubFilters[i];
+            bool isClosed = filter.Level == SubFilters[0].Level && i + 1 < SubFilters.Count &&
+                SubFilters[i + 1].Level == filter.Level;
+            if (!isClosed && filter.HasRoom && (filter.IsOwn || filter.Unconfirmed < filter.Capacity / GuestDivisor))
+            {
+                return filter;
+            }
+        }
+
+        return null;
+    }
+
+    /// <summary>Continues this node's own series of sub-filters, so that the error rates have a sum however many nodes
+    /// grow the filter at once. The creator's series is that of Redis.</summary>
+    private SubFilter? GrowOwn(Key key, int left)
+    {
+        (SubFilter first, SubFilter? own) = (First, SubFilters.FindLast(static filter => filter.IsOwn));
+        double error = Math.Min(own?.Error * Tightening ?? 1, first.IsOwn ? 1 : first.Error * LaterWriterError);
+        double capacity = (double)(own?.Capacity ?? 0) * Model.Expansion;
+        if (SubFilters.Sum(static filter => filter.IsOwn ? 0 : filter.Capacity) is > 0 and long others)
+        {
+            capacity = Math.Max(Math.Max(capacity, others / GrowthDivisor), Math.Max(left, SharedCapacityMin));
+        }
+
+        return Grow(key, capacity, error);
+    }
+
+    private SubFilter? Grow(Key key, double capacity, double error)
     {
         SubFilter model = Model;
         SubFilter? next = !model.Scales || SubFilters.Count >= Limits.SubFiltersMax ? null : SubFilter.Size(
-            SubFilters[^1].Level + 1, model.Options, model.Expansion, (double)model.Capacity * model.Expansion, model.Error * Tightening, Limits.FilterBytesMax - Image.Bytes);
+            SubFilters[^1].Level + 1, model.Options, model.Expansion, capacity, error,
+            Limits.FilterBytesMax - Image.Bytes);
         if (next is not null)
         {
             Append(key, next);

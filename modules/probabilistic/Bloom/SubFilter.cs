@@ -13,7 +13,7 @@ namespace Marekvs.Modules.Probabilistic.Bloom;
 /// <code>
 /// name      ID u64 | node u16
 /// payload   level u16 | options u8 | expansion u16 | capacity u64 | error f64 | bits per item f64 | hashes u16 | bits u64 | power u8 | items u64 |
-///           page size u16, or nothing for small pages
+///           page size u16 | Tenancy        a standalone node omits the tenancy, and the size of small pages
 /// </code>
 /// </summary>
 internal sealed class SubFilter
@@ -59,6 +59,16 @@ internal sealed class SubFilter
 
     /// <summary>Those of this node.</summary>
     public long OwnItems { get; set; }
+
+    /// <summary>This node's role, or in a part that was just read, its writer's. Null if none is recorded.</summary>
+    public Tenancy? Tenancy { get; set; }
+
+    public bool IsOwn => Tenancy is { IsOwner: true };
+
+    /// <summary>The items of all guests that some node may not have seen. Known only to commands that write.</summary>
+    public long Unconfirmed { get; set; }
+
+    public bool HasRoom => Items < Capacity;
 
     /// <summary>Whether the command has to save it.</summary>
     public bool IsTouched { get; set; }
@@ -112,6 +122,7 @@ internal sealed class SubFilter
             Power = reader.ReadByte(),
             Items = reader.ReadInt64(),
             PageBytes = reader.Remaining > 0 ? reader.ReadUInt16() : SmallPageBytes,
+            Tenancy = reader.Remaining > 0 ? Bloom.Tenancy.Read(ref reader) : null,
         }.Checked();
     }
 
@@ -131,6 +142,7 @@ internal sealed class SubFilter
             Options <= BloomOptions.All && Expansion <= ExpansionMax && Capacity is >= 1 and <= CountMax && Items is >= 0 and <= CountMax &&
             Error is > 0 and < 1 && Hashes is >= 1 and <= Limits.BloomHashesMax && Hashes == Math.Ceiling(Ln2 * BitsPerItem) &&
             Bits > 0 && Bits % 8 == 0 && Bytes <= Limits.FilterBytesMax && Power < 63 && Modulus <= (ulong)Bits &&
+            Tenancy is null or { IsValid: true } &&
             (PageBytes == SmallPageBytes || (PageBytes == Bytes && Bytes <= SinglePageBytesMax)),
             "parameters of a Bloom filter");
         return this;
@@ -152,9 +164,14 @@ internal sealed class SubFilter
         payload.WriteInt64(Bits);
         payload.WriteByte((byte)Power);
         payload.WriteInt64(OwnItems);
-        if (PageBytes != SmallPageBytes)
+        if (PageBytes != SmallPageBytes || !key.Call.IsAlone)
         {
             payload.WriteUInt16((ushort)PageBytes);
+        }
+
+        if (!key.Call.IsAlone)
+        {
+            Tenancy.GetValueOrDefault().After(OwnItems, key.Dot.Stamp).Write(payload);
         }
 
         key.Put(BloomFilter.Parts, name, payload.Written);

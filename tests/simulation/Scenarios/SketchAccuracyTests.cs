@@ -13,13 +13,12 @@ public sealed class SketchAccuracyTests
 
     public TestContext TestContext { get; set; } = null!;
 
-    /// <summary>A sub-filter that the sides have filled n times has the error rate (1 - e^(-0.725 n))^8: 11.8% for 2, and 38.1% for 3.</summary>
     [TestMethod]
     [DataRow("BF.RESERVE K 0.01 6000 NONSCALING", 6000, 0.012, 0.012)]
     [DataRow("BF.RESERVE K 0.01 6000", 6000, 0.01, 0.01)]
-    [DataRow("BF.RESERVE K 0.01 3000", 6000, 0.01, 0.13)]
-    [DataRow("BF.RESERVE K 0.01 2000", 6000, 0.01, 0.39)]
-    [DataRow("BF.ADD K first", 6000, 0.012, 0.03)]
+    [DataRow("BF.RESERVE K 0.01 3000", 6000, 0.01, 0.011)]
+    [DataRow("BF.RESERVE K 0.01 2000", 6000, 0.01, 0.013)]
+    [DataRow("BF.ADD K first", 6000, 0.012, 0.015)]
     [DataRow("CF.RESERVE K 8192", 6000, 0.0001, 0.0001)]
     public void Filter_HasNoFalseNegative_AndFewFalsePositives(string create, int items, double alone, double merged)
     {

@@ -160,12 +160,12 @@ public sealed class SketchMergeTests
         cluster.Run(cluster.A, "BF.RESERVE b 0.0001 100", "CF.RESERVE c 64 EXPANSION 0");
         cluster.Agree();
         cluster.Part();
-        cluster.Run(cluster.A, $"BF.MADD b {Items(0, 60)}", "CF.ADD c x");
-        cluster.Run(cluster.B, $"BF.MADD b {Items(60, 60)}", "CF.ADD c y");
+        cluster.Run(cluster.A, $"BF.MADD b {Items(0, 100)}", "CF.ADD c x");
+        cluster.Run(cluster.B, $"BF.MADD b {Items(100, 5)}", "CF.ADD c y");
         cluster.Meet();
         cluster.Agree();
         cluster.Run(cluster.C, "BF.ADD b later");
-        Assert.AreEqual("121", ScenarioCluster.Answer(cluster.C, "BF.CARD b"));
+        Assert.AreEqual("106", ScenarioCluster.Answer(cluster.C, "BF.CARD b"));
 
         var bloom = new RdbModuleReader(Dump("b"));
         Assert.AreEqual((101, 2), (bloom.ReadInt64(), bloom.ReadInt64()), "items and sub-filters");
