@@ -50,6 +50,11 @@ public sealed class RecordKind
     /// </summary>
     public AmendmentTest? IsAmendment { get; init; }
 
+    /// <summary>Reads the anchor of an element that was added only because its key existed, as by <c>RPUSHX</c>; null
+    /// if the kind has no such elements. A concurrent delete of the key removes the element if it has seen the anchor.
+    /// Removals of other elements do not.</summary>
+    public AnchorReader? AnchorOf { get; init; }
+
     /// <summary>Writes the copy of a record for <see cref="Key.CopyTo"/>, or null when that says just what the record says.
     /// A copy may reach a node before the delete of what was in its place, and is merged with that; here it can say that it is
     /// the later one.</summary>
@@ -100,6 +105,12 @@ public delegate void RecordCopy(Key source, ReadOnlySpan<byte> element, ReadOnly
 /// <summary>Tells whether a payload amends an element that another one made.</summary>
 /// <param name="payload">A payload that was written.</param>
 public delegate bool AmendmentTest(ReadOnlySpan<byte> payload);
+
+/// <summary>Reads an element's anchor: the dot, or else the anchor, of an element that its writer saw in the key.
+/// </summary>
+/// <param name="payload">The element's payload.</param>
+/// <returns>Null if the element has none.</returns>
+public delegate Dot? AnchorReader(ReadOnlySpan<byte> payload);
 
 /// <summary>
 /// A second order of the elements of a kind, such as members by score. The keyspace keeps one index entry per visible

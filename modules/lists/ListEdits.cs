@@ -31,7 +31,8 @@ internal static class ListEdits
             return Reply.Error("ERR index out of range"u8);
         }
 
-        key.Amend(ListRecord.Kind, walk.Element, ListValue.Amendment(key.Dot, call.Args[3]));
+        byte[] amendment = ListValue.Amendment(key.Dot, call.Args[3], ListValue.AnchorOf(walk.Value.Payload));
+        key.Amend(ListRecord.Kind, walk.Element, amendment);
         call.Keyspace.Notify(KeyspaceEvents.List, "lset", key.Name);
         return Reply.Ok;
     }
@@ -68,7 +69,7 @@ internal static class ListEdits
             return Reply.Error("ERR too many inserts between the same two elements; push the list anew"u8);
         }
 
-        ListPush.Put(key, position, call.Args[4]);
+        ListPush.Put(key, position, call.Args[4], ListRecord.AnchorIn(key));
         call.Keyspace.Notify(KeyspaceEvents.List, "linsert", key.Name);
         return Reply.Integer(key.Count(ListRecord.Type));
     }

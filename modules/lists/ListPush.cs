@@ -1,10 +1,12 @@
+using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
 
 namespace Marekvs.Modules.Lists;
 
 /// <summary>One push of values, one after another, without a look at the list.</summary>
 /// <param name="end">Where they go.</param>
-internal struct ListPush(ListEnd end)
+/// <param name="anchor">See <see cref="ListRecord.AnchorIn"/>; null for a plain push.</param>
+internal struct ListPush(ListEnd end, Dot? anchor = null)
 {
     private const int ValueBytesOnStack = 512;
 
@@ -21,7 +23,7 @@ internal struct ListPush(ListEnd end)
 
         Span<byte> position = stackalloc byte[ListPosition.RootBytes];
         ListPosition.WritePushed(position, end, key.Dot, (ushort)_index++);
-        Put(key, position, value);
+        Put(key, position, value, anchor);
     }
 
     /// <summary>Adds a value at the right end of a new list, at the position that a push would give it.</summary>
@@ -41,8 +43,14 @@ internal struct ListPush(ListEnd end)
     }
 
     /// <summary>Puts a new element at a position made of the call's dot.</summary>
-    internal static void Put(Key key, ReadOnlySpan<byte> position, ReadOnlySpan<byte> value)
+    internal static void Put(Key key, ReadOnlySpan<byte> position, ReadOnlySpan<byte> value, Dot? anchor)
     {
+        if (anchor is not null)
+        {
+            key.Put(ListRecord.Kind, position, ListValue.WithAnchor(anchor.Value, value), new PutOptions(isNew: true));
+            return;
+        }
+
         int length = value.Length + 1;
         Span<byte> payload = length <= ValueBytesOnStack ? stackalloc byte[ValueBytesOnStack] : new byte[length];
         ListValue.WritePushed(payload, value);

@@ -26,7 +26,7 @@ internal static class ListPushes
             return Reply.Integer(0);
         }
 
-        var push = new ListPush(end);
+        var push = new ListPush(end, onlyExisting ? ListRecord.AnchorIn(key) : null);
         for (int i = 2; i < call.Args.Count; i++)
         {
             push.Add(key, call.Args[i]);

@@ -1,3 +1,4 @@
+using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Rdb;
 using Marekvs.Abstractions.Records;
 
@@ -18,6 +19,7 @@ internal static class ListRecord
     internal static readonly RecordKind Kind = new((byte)'q', "list element", ListValue.Merge)
     {
         IsAmendment = ListValue.IsAmendment,
+        AnchorOf = ListValue.AnchorOf,
         Copy = Copy,
         IsQueued = true,
         IsRanked = true,
@@ -43,6 +45,28 @@ internal static class ListRecord
 
     /// <summary>A walk that begins at an end.</summary>
     internal static ElementCursor WalkFrom(Key key, ListEnd end) => key.Scan(Kind, reverse: end == ListEnd.Right);
+
+    /// <summary>The anchor for an element that is added only because the list exists; null on a standalone node. It is
+    /// that of the newer end, so a list that survives a delete through a plain push keeps what was added after it.
+    /// </summary>
+    internal static Dot? AnchorIn(Key key)
+    {
+        if (key.Call.IsAlone)
+        {
+            return null;
+        }
+
+        (Dot left, Dot right) = (AnchorAt(key, ListEnd.Left), AnchorAt(key, ListEnd.Right));
+        return left > right ? left : right;
+    }
+
+    /// <returns>Default if the element has to be loaded, and the call runs again.</returns>
+    private static Dot AnchorAt(Key key, ListEnd end)
+    {
+        ElementCursor walk = WalkFrom(key, end);
+        walk.Expect(1);
+        return walk.MoveNext() ? ListValue.AnchorOf(walk.Value.Payload) ?? walk.Value.Dot : default;
+    }
 
     private static void Copy(Key source, ReadOnlySpan<byte> position, ReadOnlySpan<byte> payload, Key destination) =>
         destination.Put(Kind, position, ListValue.Copy(destination.Dot, payload));

@@ -290,8 +290,9 @@ internal sealed class CallDeltas(CausalContext context, CallEffects effects)
     /// <param name="entry">The key.</param>
     /// <param name="beyond">What is deleted beyond that.</param>
     /// <param name="retires">See <see cref="JournalEntry.Retires"/>.</param>
+    /// <param name="anchorsSince">See <see cref="ClearVector.AnchorsSince"/>.</param>
     /// <returns>The vector.</returns>
-    public VersionVector Clear(KeyEntry entry, VersionVector? beyond = null, bool retires = false)
+    public VersionVector Clear(KeyEntry entry, VersionVector? beyond = null, bool retires = false, Stamp anchorsSince = default)
     {
         VersionVector clear = context.AppliedWith(entry.Partition, Dot);
         if (beyond is not null)
@@ -300,7 +301,7 @@ internal sealed class CallDeltas(CausalContext context, CallEffects effects)
         }
 
         int token = BeginRecord(entry, JournalEntry.ClearTag, retires ? JournalEntry.Retires : default);
-        clear.Write(effects.Body.Reserve(clear.EncodedLength));
+        new ClearVector(clear) { AnchorsSince = anchorsSince }.WriteOfKey(effects.Body);
         EndRecord(token);
         _hasRemoved = true;
         return clear;

@@ -30,7 +30,7 @@ internal sealed class ClearList
     {
         if (clear.IsOfWholeKey && FindFrom(LastCandidate(clear.Name), clear.Name) is not None and int at && _all[at].IsOfWholeKey && clear.Includes(_all[at]))
         {
-            _all[at] = clear;
+            _all[at] = _all[at].Vector.AnchorsSince == default ? clear : clear.Join(_all[at]);
         }
         else
         {

@@ -12,12 +12,15 @@ namespace Marekvs.Storage.Engine;
 /// vector | n u16 x { vector | m u16 x partition u16 }       little-endian; partitions ascend within a vector
 /// </code>
 /// The highest bit of n says that space u16 follows n: only keys of that space are deleted.
+/// The next bit says that <see cref="AnchorsSince"/> u64 follows. In the journal, the delete of a key is only
+/// <c>vector | [AnchorsSince u64]</c>.
 /// </summary>
 /// <remarks>A FLUSHALL that named only what is applied in all partitions would spare what repair had put ahead in
 /// some; those keys would survive on other nodes.</remarks>
 internal sealed class ClearVector(VersionVector common)
 {
     private const int HasSpace = 0x8000;
+    private const int HasAnchors = 0x4000;
 
     // Null while it is empty. Its methods are not precompiled, so the first flush would wait for the JIT with all shards locked.
     private SortedDictionary<ushort, VersionVector>? _own;
@@ -27,6 +30,10 @@ internal sealed class ClearVector(VersionVector common)
 
     /// <summary>The one space of keys that it empties (FLUSHDB); null when it is not confined to one.</summary>
     public int? Space { get; set; }
+
+    /// <summary>The delete of a key also removes the elements whose <see cref="Anchors"/> it covers, from this timestamp
+    /// on. Zero if it removes none.</summary>
+    public Stamp AnchorsSince { get; set; }
 
     /// <summary>All vectors, each with its partition, or that which stands for all.</summary>
     public IEnumerable<(ushort Partition, VersionVector Vector)> All =>
@@ -54,6 +61,14 @@ internal sealed class ClearVector(VersionVector common)
 
     public VersionVector In(ushort partition) => _own is null ? common : _own.GetValueOrDefault(partition, common);
 
+    /// <summary>Whether the delete of a key removes the elements with an anchor.</summary>
+    public bool RemovesAnchor(Dot anchor) => AnchorsSince != Stamp.Zero && anchor.Stamp >= AnchorsSince && common.Covers(anchor);
+
+    /// <summary>The <see cref="AnchorsSince"/> of a delete that stands for this one and another.</summary>
+    public Stamp AnchorsSinceWith(ClearVector other) => AnchorsSince == Stamp.Zero || other.AnchorsSince == Stamp.Zero
+        ? Stamp.Max(AnchorsSince, other.AnchorsSince)
+        : Stamp.Min(AnchorsSince, other.AnchorsSince);
+
     /// <summary>Gives a partition a vector that says more than the common one.</summary>
     public void Put(ushort partition, VersionVector vector) => (_own ??= [])[partition] = vector;
 
@@ -61,14 +76,40 @@ internal sealed class ClearVector(VersionVector common)
     public bool Includes(ClearVector other) => (Space is null || Space == other.Space) &&
         Includes(common, other.Common) && other._own?.All(own => Includes(In(own.Key), own.Value)) != false;
 
+    /// <summary>Writes the delete of a key as the journal has it.</summary>
+    public void WriteOfKey(RecordWriter writer)
+    {
+        common.Write(writer.Reserve(common.EncodedLength));
+        if (AnchorsSince != Stamp.Zero)
+        {
+            writer.WriteUInt64(AnchorsSince.Value);
+        }
+    }
+
+    /// <exception cref="RecordFormatException">It does not decode.</exception>
+    public static ClearVector ReadOfKey(ReadOnlySpan<byte> source)
+    {
+        var clear = new ClearVector(VersionVector.Read(source, out int consumed));
+        var rest = new RecordReader(source[consumed..]);
+        RecordFormat.Require(rest.Remaining is 0 or sizeof(ulong), "bytes follow a clear vector");
+        clear.AnchorsSince = new Stamp(rest.Remaining == 0 ? 0 : rest.ReadUInt64());
+        return clear;
+    }
+
     public void Write(RecordWriter writer)
     {
         common.Write(writer.Reserve(common.EncodedLength));
         OrderedDictionary<byte[], List<ushort>> groups = _own is null ? [] : GroupByVector(_own);
-        writer.WriteUInt16((ushort)(groups.Count | (Space is null ? 0 : HasSpace)));
+        int flags = (Space is null ? 0 : HasSpace) | (AnchorsSince == Stamp.Zero ? 0 : HasAnchors);
+        writer.WriteUInt16((ushort)(groups.Count | flags));
         if (Space is { } space)
         {
             writer.WriteUInt16((ushort)space);
+        }
+
+        if (AnchorsSince != Stamp.Zero)
+        {
+            writer.WriteUInt64(AnchorsSince.Value);
         }
 
         foreach ((byte[] vector, List<ushort> partitions) in groups)
@@ -88,7 +129,8 @@ internal sealed class ClearVector(VersionVector common)
         var clear = new ClearVector(PartitionVectors.ReadVector(ref reader, source));
         int count = reader.ReadUInt16();
         clear.Space = (count & HasSpace) == 0 ? null : reader.ReadUInt16();
-        for (int groups = count & ~HasSpace; groups > 0; groups--)
+        clear.AnchorsSince = new Stamp((count & HasAnchors) == 0 ? 0 : reader.ReadUInt64());
+        for (int groups = count & ~(HasSpace | HasAnchors); groups > 0; groups--)
         {
             VersionVector vector = PartitionVectors.ReadVector(ref reader, source);
             for (int n = reader.ReadUInt16(); n > 0; n--)

@@ -35,6 +35,7 @@ internal sealed class CollectionDeletes(EngineCall call, KeyspaceData data, Caus
         bool namesEarly = !isTidy && !retires &&
             (isHeld ? LargeKeyLimits.CostOf(elements) <= call.WorkingBytes : elements.Counts.Total <= data.NamedRemovalsMax);
         VersionVector? newest = isTidy || namesEarly ? null : FindNewest(elements, all);
+        Stamp anchorsSince = context.Cluster.IsAlone || entry.IsHidden ? Stamp.Zero : Anchors.OldestIn(data.Types, elements);
         if (needsResets && !retires && isTidy && elements is { IsPaged: false, Tree.IsPacked: true })
         {
             ResetCounters(entry);
@@ -50,7 +51,9 @@ internal sealed class CollectionDeletes(EngineCall call, KeyspaceData data, Caus
             deltas.Renew();
         }
 
-        VersionVector deleted = newest is null ? deltas.Clear(entry, retires: retires) : ClearBeyond(entry, newest, retires);
+        VersionVector deleted = newest is null && anchorsSince == Stamp.Zero
+            ? deltas.Clear(entry, retires: retires)
+            : ClearBeyond(entry, newest, retires, anchorsSince);
         if (!elements.Register.IsEmpty && deltas.IsBeyondVector(entry, elements.Register))
         {
             Effects.SetRegister(entry, deltas.RemoveRegister(entry));
@@ -70,10 +73,11 @@ internal sealed class CollectionDeletes(EngineCall call, KeyspaceData data, Caus
     }
 
     /// <summary>Deletes the elements that a vector covers beyond the applied one, also those that have yet to come.</summary>
-    public VersionVector ClearBeyond(KeyEntry entry, VersionVector beyond, bool retires = false)
+    public VersionVector ClearBeyond(KeyEntry entry, VersionVector? beyond, bool retires = false, Stamp anchorsSince = default)
     {
-        VersionVector deleted = deltas.Clear(entry, beyond, retires);
-        var clear = new PendingClear(entry.Partition, entry.Name, new ClearVector(deleted), deltas.Dot.Stamp);
+        VersionVector deleted = deltas.Clear(entry, beyond, retires, anchorsSince);
+        var vector = new ClearVector(deleted) { AnchorsSince = anchorsSince };
+        var clear = new PendingClear(entry.Partition, entry.Name, vector, deltas.Dot.Stamp);
         call.AfterCommit(() => context.Remember(clear));
         return deleted;
     }

@@ -131,9 +131,14 @@ internal sealed class FlushSweeper(
             }
 
             VersionVector flushed = clears.FlushedIn(entry.Partition, entry.Name);
-            RecordState? filter(StoredElement record) =>
-                record.State.Cleared(flushed, withCounters: true) is var left &&
-                (left.IsEmpty || !RecordJoins.IsSame(left, record.State)) ? left : null;
+            RecordState? filter(StoredElement record)
+            {
+                RecordState left = record.State.Cleared(flushed, withCounters: true);
+                return Anchors.Of(data.Types.KindOf(record.Suffix[0]), left) is { } anchor && flushed.Covers(anchor) ? left.Tombstones
+                    : left.IsEmpty || !RecordJoins.IsSame(left, record.State) ? left
+                    : null;
+            }
+
             return new Progress(new KeySweep(data, reader, entry, filter), data.Unswept.LatestFlush, entry.Version);
         }
     }

@@ -29,7 +29,8 @@ internal sealed record PendingClear(ushort Partition, byte[] Name, ClearVector V
     {
         VersionVector both = Vector.Common.Clone();
         both.Join(other.Vector.Common);
-        return this with { Vector = new ClearVector(both), Stamp = Stamp.Max(Stamp, other.Stamp) };
+        var vector = new ClearVector(both) { AnchorsSince = Vector.AnchorsSinceWith(other.Vector) };
+        return this with { Vector = vector, Stamp = Stamp.Max(Stamp, other.Stamp) };
     }
 
     /// <summary>How far the delete of a key reaches into the writes of a node; it covers its own.</summary>

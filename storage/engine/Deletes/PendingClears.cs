@@ -8,7 +8,7 @@ namespace Marekvs.Storage.Engine;
 /// Deletes of whole keys and of everything that this node has taken in, as long as something they delete may still
 /// arrive: whatever is joined into a key passes through the vectors remembered for it. A vector is forgotten once the
 /// applied vector says the same. The one of a FLUSHALL also turns away increments of counters that began before it, and
-/// for that is kept until every node has taken the flush in, those that are away too.
+/// for that is kept until every node has taken the flush in, those that are away too. So is one that concerns <see cref="Anchors"/>.
 /// </summary>
 /// <remarks>A node that joins or catches up keeps every delete of that time. If they outgrow memory, a checkpoint moves those of whole keys
 /// to <see cref="StoredClears"/>, and a lookup by name then reads the store.</remarks>
@@ -139,6 +139,11 @@ internal sealed class PendingClears
         return cell.Dots.Count + cell.Slots.Count + cell.Deadlines.Count != before;
     }
 
+    /// <summary>Whether a delete of a key, or of everything, removes its elements with an anchor.</summary>
+    /// <exception cref="StorageException">The store failed.</exception>
+    public bool RemovesAnchor(ushort partition, byte[] name, Dot anchor) => !IsEmpty &&
+        (FlushedIn(partition, name).Covers(anchor) || OfKey(partition, name).Any(clear => clear.Vector.RemovesAnchor(anchor)));
+
     /// <summary>Whether some delete reaches beyond the applied vector of a partition.</summary>
     public bool IsAwaited(ushort partition, Func<ushort, Dot, bool> isApplied)
     {
@@ -227,7 +232,8 @@ internal sealed class PendingClears
     }
 
     /// <summary>Whether a delete, or one that deletes all that it does, is remembered already.</summary>
-    public bool Has(PendingClear clear) => !IsEmpty && OfKey(clear.Partition, clear.Name).Any(known => known.Includes(clear));
+    public bool Has(PendingClear clear) => !IsEmpty && OfKey(clear.Partition, clear.Name).Any(known =>
+        known.Includes(clear) && known.Vector.AnchorsSinceWith(clear.Vector) == known.Vector.AnchorsSince);
 
     /// <summary>The origins that deletes speak of.</summary>
     public IEnumerable<Origin> Origins
@@ -260,8 +266,10 @@ internal sealed class PendingClears
     /// <param name="stable">Everything up to here is applied everywhere.</param>
     /// <param name="isActive">Whether an origin writes among the active replicas of a partition, or of all.</param>
     /// <param name="unswept">Flushes are kept until these are swept.</param>
+    /// <param name="isRetained">Whether the delete of a key is kept for concurrent writes.</param>
     public void Forget(
-        Func<ushort, bool> isHeld, Func<ushort, Dot, bool> isApplied, Stamp stable, Func<ushort, Origin, bool> isActive, UnsweptSlices unswept)
+        Func<ushort, bool> isHeld, Func<ushort, Dot, bool> isApplied, Stamp stable, Func<ushort, Origin, bool> isActive, UnsweptSlices unswept,
+        Predicate<PendingClear> isRetained)
     {
         if (IsEmpty)
         {
@@ -274,7 +282,7 @@ internal sealed class PendingClears
             {
                 if (key == JournalEntry.EveryPartition ? unswept.IsEmpty : isHeld((ushort)key))
                 {
-                    Drop((ushort)key, clear => clear.SaysNothing(isApplied, stable, isActive));
+                    Drop((ushort)key, clear => clear.SaysNothing(isApplied, stable, isActive) && !isRetained(clear));
                 }
             }
         }

@@ -4,7 +4,8 @@ using Marekvs.Abstractions.Storage;
 
 namespace Marekvs.Storage.Engine;
 
-/// <summary>The rows of <see cref="PendingClears"/> that do not fit in memory: one per key, with <c>stamp u64 | vector</c>.
+/// <summary>The rows of <see cref="PendingClears"/> that do not fit in memory: one per key, with <c>stamp u64 | ClearVector</c>
+/// as in the journal.
 /// Each member reads the store, and may throw <see cref="StorageException"/>.</summary>
 internal sealed class StoredClears(IStore store)
 {
@@ -34,7 +35,7 @@ internal sealed class StoredClears(IStore store)
         {
             value.Clear();
             value.WriteUInt64(row.Stamp.Value);
-            row.Vector.Common.Write(value.Reserve(row.Vector.Common.EncodedLength));
+            row.Vector.WriteOfKey(value);
             batch.Put(KeyOf(row.Partition, row.Name), value.Written);
         }
     }
@@ -47,7 +48,7 @@ internal sealed class StoredClears(IStore store)
     {
         var reader = new RecordReader(value);
         var stamp = new Stamp(reader.ReadUInt64());
-        var vector = new ClearVector(VersionVector.Read(reader.ReadRest(), out _));
+        ClearVector vector = ClearVector.ReadOfKey(reader.ReadRest());
         return new PendingClear(BinaryPrimitives.ReadUInt16BigEndian(key.AsSpan(1)), key[PrefixBytes..], vector, stamp);
     }
 }

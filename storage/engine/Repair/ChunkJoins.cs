@@ -278,7 +278,8 @@ internal sealed class ChunkJoins(
 
     private bool IsKnown(PendingClear clear) =>
         context.Clears.Has(clear) ||
-        clear.SaysNothing(context.IsApplied, context.PurgeRule.FlushesThrough, context.IsActive);
+        (clear.SaysNothing(context.IsApplied, context.PurgeRule.FlushesThrough, context.IsActive) &&
+            !context.PurgeRule.IsRetained(clear));
 
     /// <summary>The locks are held, and a key that there is is in memory.</summary>
     /// <returns>False when the journal cannot take it.</returns>
@@ -293,7 +294,7 @@ internal sealed class ChunkJoins(
         }
         else
         {
-            clear.Vector.Common.Write(_body.Reserve(clear.Vector.Common.EncodedLength));
+            clear.Vector.WriteOfKey(_body);
         }
 
         JournalEntry.EndRecord(_body, token);

@@ -59,8 +59,7 @@ internal static class RecordCheck
     /// <exception cref="RecordFormatException">It does not decode, or speaks of too many origins.</exception>
     public static Stamp Clear(KnownOrigins origins, ReadOnlySpan<byte> delta)
     {
-        VersionVector vector = VersionVector.Read(delta, out int consumed);
-        RecordFormat.Require(consumed == delta.Length, "bytes follow a clear vector");
+        VersionVector vector = ClearVector.ReadOfKey(delta).Common;
         origins.Admit(vector);
         return vector.Newest;
     }

@@ -161,6 +161,12 @@ internal sealed class RecordJoins(
     /// <summary>Puts a joined record in place.</summary>
     public void Put(KeyEntry entry, ReadOnlySpan<byte> suffix, in RecordState state)
     {
+        if (Anchors.Of(data.Types.KindOf(suffix[0]), state) is { } anchor && Clears.RemovesAnchor(entry.Partition, entry.Name, anchor))
+        {
+            Effects.Set(entry, suffix, state.Tombstones);
+            return;
+        }
+
         Effects.Set(entry, suffix, _deadlines.Shown(entry, suffix[0], Clears.MayHaveRanges ? _trims.Filter(Clears, entry, suffix, state) : state));
         entry.Incoming = entry.Incoming?.Without(entry.Value);
     }
@@ -198,6 +204,7 @@ internal sealed class RecordJoins(
         if (shard.Find(data.HashOf(clear.Name), clear.Name) is { } entry)
         {
             ClearKey(entry, clear.Vector.Common);
+            RemoveAnchored(entry, clear.Vector);
         }
     }
 
@@ -248,10 +255,11 @@ internal sealed class RecordJoins(
     {
         if (tag == JournalEntry.ClearTag)
         {
-            VersionVector clear = VersionVector.Read(delta, out _);
+            ClearVector delete = ClearVector.ReadOfKey(delta);
+            VersionVector clear = delete.Common;
             if (!context.Faults.HasFlag(ReplicationFault.ForgetClear))
             {
-                Clears.Add(new PendingClear(entry.Partition, entry.Name, new ClearVector(clear), stamp));
+                Clears.Add(new PendingClear(entry.Partition, entry.Name, delete, stamp));
             }
 
             if (context.Faults.HasFlag(ReplicationFault.AdoptClears))
@@ -260,6 +268,7 @@ internal sealed class RecordJoins(
             }
 
             ClearKey(entry, clear, then);
+            RemoveAnchored(entry, delete);
             return;
         }
 
@@ -301,6 +310,14 @@ internal sealed class RecordJoins(
         {
             context.Counters.Note(entry, element, old, joined);
             Put(entry, _suffix.Written, _isReplay ? joined : DueElements.WithoutEarlierDeadline(joined, _moment));
+        }
+    }
+
+    private void RemoveAnchored(KeyEntry entry, ClearVector delete)
+    {
+        foreach ((byte[] suffix, RecordState state) in Anchors.FindDeleted(data.Types, entry, delete))
+        {
+            Effects.SetElement(entry, suffix, state.Tombstones);
         }
     }
 

@@ -101,6 +101,10 @@ internal sealed class PurgeRule(CausalContext context)
         cell.Slots.Any(slot => !slot.IsPresent && !IsUnknownToAbsent(slot.Generation)) ||
         cell.Dots.Any(dot => dot.State == DotState.Final && !IsUnknownToAbsent(dot.Inserted));
 
+    /// <summary>Whether the delete of a key stays, because elements whose anchors it covers may still arrive.</summary>
+    public bool IsRetained(PendingClear delete) => delete.Vector.AnchorsSince != Stamp.Zero &&
+        !IsDue(delete.Partition, origin: default, delete.Vector.AnchorsSince, delete.Stamp);
+
     private static bool IsUnknown(Stamp since, Stamp known) => known == Stamp.Zero || since > known;
 
     private bool IsUnknownToAbsent(Stamp since) => IsUnknown(since, context.AbsentKnowThrough);

@@ -47,6 +47,16 @@ public sealed class ListValueTests
     }
 
     [TestMethod]
+    public void Merge_AmendmentOfAnAnchoredElement_KeepsTheAnchor()
+    {
+        byte[] pushed = ListValue.WithAnchor(At(3, 1), "old"u8);
+        byte[] joined = Join(pushed, ListValue.Amendment(At(7, 2), "new"u8, ListValue.AnchorOf(pushed)));
+        Assert.AreEqual(At(3, 1), ListValue.AnchorOf(joined));
+        Assert.AreEqual("new", Encoding.UTF8.GetString(ListValue.Of(joined)));
+        Assert.IsNull(ListValue.AnchorOf(ListValue.Copy(At(9, 1), joined)));
+    }
+
+    [TestMethod]
     public void Merge_UnknownForm_IsRefused()
     {
         Assert.ThrowsExactly<RecordFormatException>(() => Join([9, 1, 2], Pushed("a")));

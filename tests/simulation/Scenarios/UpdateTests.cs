@@ -5,6 +5,7 @@ namespace Marekvs.Simulation.Tests.Scenarios;
 public sealed class UpdateTests
 {
     private const string Json = "JSON.GET K";
+    private const string Items = "LRANGE K 0 -1";
     private const string Scores = "ZRANGE K 0 -1 WITHSCORES";
 
     private static readonly string Large = new('v', 20_000);
@@ -32,6 +33,10 @@ public sealed class UpdateTests
         new("HSET K f 1 g 2", "HDEL K f", "HSETEX K FXX EX 900 FIELDS 1 f 3", "HGETALL K", "g 2"),
         new("HSET K f 1 g 2", "DEL K", "HSETEX K FXX FIELDS 2 f 3 g 4", "EXISTS K", "0"),
         new("RPUSH K a b", "DEL K", "LSET K 0 c", "EXISTS K", "0"),
+        new("RPUSH K a b", "DEL K", "RPUSHX K c d; LPUSHX K e; LSET K 0 f", "EXISTS K", "0"),
+        new("RPUSH K a; RPUSHX K b", "DEL K; RPUSH K new", "RPUSHX K c", Items, "new"),
+        new("RPUSH K a b", "RPOP K; SET K v; DEL K", "LINSERT K AFTER a c", "EXISTS K", "0"),
+        new("RPUSH K a b", "RENAME K K2", "RPUSHX K c", "EXISTS K; LRANGE K2 0 -1", "0; a b"),
         new("JSON.SET K $ [1]", "DEL K", "JSON.SET K $ [2] XX", "EXISTS K", "0"),
         new("JSON.SET K $ [1]", "DEL K", "JSON.SET K $[0] 2 XX", "EXISTS K", "0"),
         new("JSON.SET K $ true", "DEL K", "JSON.TOGGLE K $", "EXISTS K", "0"),
@@ -43,7 +48,7 @@ public sealed class UpdateTests
         new("SET K a", "SET K b XX", "SET K c XX", "GET K", "c", Reversed: "b"),
         new("SET K a", "SET K b XX; SET K c XX", "SET K d XX; SET K e XX", "GET K", "e", Reversed: "c"),
         new("SET K a", "EXPIRE K 900", "SET K b XX KEEPTTL", "GET K", "b"),
-        new("SET K a EX 9", "EXPIRE K 900", "SET K b XX KEEPTTL", "GET K; PERSIST K", "b; 1"),
+        new("SET K a EX 300", "EXPIRE K 900", "SET K b XX KEEPTTL", "GET K; PERSIST K", "b; 1"),
         new("SET K a", "GET K", "SET K b XX EX 900", "GET K; PERSIST K", "b; 1"),
         new("SET K a", "SET K b", "SET K c XX EX 900", "GET K; TTL K", "b; -1"),
         new("SET K 1", "INCR K", "SET K 10 XX", "GET K", "11"),
@@ -57,6 +62,12 @@ public sealed class UpdateTests
         new("ZADD K 1 m", "ZADD K XX INCR 2 m", "ZADD K XX INCR 3 m", Scores, "m 6"),
         new("ZADD K 1 m 2 n", "ZREM K n", "ZADD K XX 5 m", Scores, "m 5"),
         new("HSET K f 1 g 2", "HDEL K g", "HSETEX K FXX FIELDS 1 f 3", "HGETALL K", "f 3"),
+        new("RPUSH K a b", "RPOP K", "RPUSHX K c", Items, "a c"),
+        new("RPUSH K a", "LPOP K", "RPUSHX K b", Items, "b"),
+        new("RPUSH K a b", "LTRIM K 0 0", "LINSERT K BEFORE b c", Items, "a c"),
+        new("RPUSH K a", "RPUSHX K b", "RPUSHX K c", Items, "a b c", Reversed: "a c b"),
+        new("RPUSH K a", "DEL K", "LPUSH K b; RPUSHX K c", Items, "b c"),
+        new("RPUSH K a", "RPUSH K b; LPOP K; DEL K", "RPUSHX K c", Items, "c"),
         new("JSON.SET K $ [1]", "JSON.SET K $ [2] XX", "JSON.SET K $ [3] XX", Json, "[3]", Reversed: "[2]"),
     ];
 
@@ -97,6 +108,48 @@ public sealed class UpdateTests
         cluster.Agree();
         cluster.Expect("GET k", expected);
         cluster.Check();
+    }
+
+    [TestMethod]
+    [DataRow(Delivery.Stream)]
+    [DataRow(Delivery.Exchange)]
+    public void Update_ConcurrentWithAFlush_GoesWithIt(Delivery delivery)
+    {
+        using var cluster = new ScenarioCluster(delivery);
+        cluster.Run(cluster.A, "SET k a", "ZADD z 1 m", "RPUSH l a");
+        cluster.Agree();
+        cluster.Part();
+        cluster.Run(cluster.A, "FLUSHALL");
+        cluster.Run(cluster.B, "SET k b XX", "ZADD z XX 2 m", "RPUSHX l b");
+        cluster.Meet();
+        cluster.Agree();
+        cluster.Expect("EXISTS k z l", "0");
+        cluster.Check();
+    }
+
+    [TestMethod]
+    [DataRow(false)]
+    [DataRow(true)]
+    public void ListDelete_WhileAMemberIsAbsent_IsRetainedOnlyIfItCanKnowTheList(bool isStored)
+    {
+        using var cluster = new ScenarioCluster(
+            Delivery.Exchange, options => isStored ? options with { PendingDeleteBytesMax = 0 } : options);
+        int retained() => cluster.A.Keyspace.Context.Clears is var clears
+            ? clears.Partitions.Sum(partition => clears.In(partition).Count + clears.StoredIn(partition).Count())
+            : 0;
+        cluster.Run(cluster.A, "RPUSH old a");
+        cluster.Agree();
+        cluster.Cut(cluster.C);
+        cluster.Wait(30_000);
+        cluster.Run(cluster.C, "RPUSHX old b");
+        cluster.Run(cluster.A, "RPUSH new a", "DEL new", "DEL old");
+        cluster.Wait(10_000);
+        Assert.AreEqual(1, retained());
+
+        cluster.Meet();
+        cluster.Agree();
+        cluster.Expect("EXISTS old", "0");
+        cluster.WaitUntil(() => retained() == 0, "the delete is purged");
     }
 
     /// <summary>Runs each conflict on four keys: in both orders, on the creator's node and on the other one.</summary>
