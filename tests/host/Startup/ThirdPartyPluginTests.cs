@@ -31,6 +31,7 @@ public sealed class ThirdPartyPluginTests
     [TestMethod]
     [DataRow("docs/modules.md", "deploy/packaging/template/module/src/ScoresModule.cs")]
     [DataRow("docs/modules.md", "deploy/packaging/template/module/tests/ScoreTests.cs")]
+    [DataRow("docs/modules.md", "tests/embedded/ScoreEntries.cs")]
     [DataRow("docs/extension-points.md", "tests/plugins/visits/VisitsModule.cs")]
     [DataRow("docs/extension-points.md", "tests/plugins/readings/ReadingsModule.cs")]
     [DataRow("docs/extension-points.md", "tests/plugins/tags/TagsModule.cs")]

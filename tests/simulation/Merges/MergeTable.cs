@@ -7,6 +7,11 @@ internal static class MergeTable
     [
         new("Two pops", NeedsTwoCoordinators: true, static pair =>
             pair.First == pair.Second && pair.First is "LPOP k" or "ZPOPMIN k" ? [.. pair.Setup, pair.First] : null),
+        new("A delete and `SET XX` over another type", NeedsTwoCoordinators: false, static pair =>
+            pair.Setup is [string creation, ..] && !IsOfString(creation) && Beside(pair, "DEL k") is { } write &&
+            write.StartsWith("SET ", StringComparison.Ordinal) && write.Contains(" XX", StringComparison.Ordinal)
+                ? [.. pair.Setup, write]
+                : null),
         new("A delete and a write to a key with a TTL", NeedsTwoCoordinators: false, static pair =>
             pair.Setup is [_, string expiry] && Beside(pair, "DEL k", "GETDEL k") is { } write && IsAddition(write)
                 ? [write, expiry]
@@ -16,6 +21,8 @@ internal static class MergeTable
     /// <returns>The other command of a pair that has one of these; otherwise null.</returns>
     private static string? Beside(WritePair pair, params string[] commands) =>
         commands.Contains(pair.First) ? pair.Second : commands.Contains(pair.Second) ? pair.First : null;
+
+    private static bool IsOfString(string command) => command.Split(' ')[0] is "SET" or "INCRBY" or "PFADD";
 
     /// <summary>Whether a command changes part of a key and keeps its TTL.</summary>
     private static bool IsAddition(string command) => !command.StartsWith("SET ", StringComparison.Ordinal);
