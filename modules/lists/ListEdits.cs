@@ -127,7 +127,7 @@ internal static class ListEdits
         ListRange kept = range.Within(count);
         if (kept.Count == 0)
         {
-            key.Delete();
+            ListRecord.RemoveAll(key);
         }
         else
         {

@@ -44,7 +44,7 @@ internal static class ListPops
 
         if (wanted >= count)
         {
-            key.Delete();
+            ListRecord.RemoveAll(key);
         }
 
         NotifyTaken(call, key, end.PopEvent());

@@ -46,6 +46,19 @@ internal static class ListRecord
     /// <summary>A walk that begins at an end.</summary>
     internal static ElementCursor WalkFrom(Key key, ListEnd end) => key.Scan(Kind, reverse: end == ListEnd.Right);
 
+    /// <summary>Removes all elements, for a pop or a trim. Unlike a delete, that spares concurrent anchored ones.</summary>
+    internal static void RemoveAll(Key key)
+    {
+        if (key.Call.IsAlone)
+        {
+            key.Delete();
+        }
+        else
+        {
+            key.RemoveRange(Kind, new ElementRange(0, key.Count(Type)));
+        }
+    }
+
     /// <summary>The anchor for an element that is added only because the list exists; null on a standalone node. It is
     /// that of the newer end, so a list that survives a delete through a plain push keeps what was added after it.
     /// </summary>

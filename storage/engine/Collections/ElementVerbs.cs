@@ -226,7 +226,8 @@ internal sealed class ElementVerbs(EngineCall call, CallDeltas deltas, CallEffec
 
     /// <summary>Deletes the collection.</summary>
     /// <returns>The vector of the delete.</returns>
-    public VersionVector Clear(KeyEntry entry) => deletes.Delete(entry, entry.IsDamaged ? [] : ElementsOf(entry));
+    public VersionVector Clear(KeyEntry entry, bool isTrim = false) =>
+        deletes.Delete(entry, entry.IsDamaged ? [] : ElementsOf(entry), isTrim);
 
     /// <summary>Resets counter slots that a delete has seen, whatever the element holds by now.</summary>
     public void Reset(KeyEntry entry, RecordKind kind, ReadOnlySpan<byte> element, IEnumerable<CounterSlot> slots)

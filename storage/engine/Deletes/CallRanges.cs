@@ -25,7 +25,7 @@ internal sealed class CallRanges(EngineCall call, KeyspaceData data, CausalConte
 
         if (isAll)
         {
-            verbs.Clear(entry);
+            verbs.Clear(entry, isTrim: true);
             return;
         }
 

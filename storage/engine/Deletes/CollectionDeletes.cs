@@ -25,8 +25,9 @@ internal sealed class CollectionDeletes(EngineCall call, KeyspaceData data, Caus
 
     /// <param name="entry">The key.</param>
     /// <param name="all">Its elements; most deletes do not look at them.</param>
+    /// <param name="isTrim">Whether it removes the elements rather than the key, and so spares <see cref="Anchors"/>.</param>
     /// <returns>The vector.</returns>
-    public VersionVector Delete(KeyEntry entry, IEnumerable<StoredElement> all)
+    public VersionVector Delete(KeyEntry entry, IEnumerable<StoredElement> all, bool isTrim)
     {
         Collection elements = entry.Elements!;
         (bool isHeld, bool isTidy) = (context.Presence.IsHeld(entry.Partition), deltas.IsTidy(entry));
@@ -35,7 +36,8 @@ internal sealed class CollectionDeletes(EngineCall call, KeyspaceData data, Caus
         bool namesEarly = !isTidy && !retires &&
             (isHeld ? LargeKeyLimits.CostOf(elements) <= call.WorkingBytes : elements.Counts.Total <= data.NamedRemovalsMax);
         VersionVector? newest = isTidy || namesEarly ? null : FindNewest(elements, all);
-        Stamp anchorsSince = context.Cluster.IsAlone || entry.IsHidden ? Stamp.Zero : Anchors.OldestIn(data.Types, elements);
+        bool sparesAnchors = isTrim || context.Cluster.IsAlone || entry.IsHidden;
+        Stamp anchorsSince = sparesAnchors ? Stamp.Zero : Anchors.OldestIn(data.Types, elements);
         if (needsResets && !retires && isTidy && elements is { IsPaged: false, Tree.IsPacked: true })
         {
             ResetCounters(entry);

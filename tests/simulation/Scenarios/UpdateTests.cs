@@ -43,6 +43,10 @@ public sealed class UpdateTests
         new("JSON.SET K $ {}; JSON.SET K $.a 1", "JSON.DEL K $.a", "JSON.SET K $.a 2 XX", Json, "{}"),
     ];
 
+    /// <summary>Needs repair: the updater no longer knows that the member lay in the range.</summary>
+    private static readonly Conflict WithALargeTrim =
+        new("ZADD K 1 m 2 n 3 o 4 p 5 q 6 r", "ZREMRANGEBYSCORE K 0 5", "ZADD K XX 9 m", Scores, "r 6");
+
     private static readonly Conflict[] WithOtherWrites =
     [
         new("SET K a", "SET K b XX", "SET K c XX", "GET K", "c", Reversed: "b"),
@@ -64,6 +68,8 @@ public sealed class UpdateTests
         new("HSET K f 1 g 2", "HDEL K g", "HSETEX K FXX FIELDS 1 f 3", "HGETALL K", "f 3"),
         new("RPUSH K a b", "RPOP K", "RPUSHX K c", Items, "a c"),
         new("RPUSH K a", "LPOP K", "RPUSHX K b", Items, "b"),
+        new("RPUSH K a b; EXPIRE K 900", "LPOP K 9", "RPUSHX K c", Items, "c"),
+        new($"RPUSH K {string.Join(' ', Enumerable.Range(0, 9))}", "LTRIM K 1 0", "RPUSHX K c", Items, "c"),
         new("RPUSH K a b", "LTRIM K 0 0", "LINSERT K BEFORE b c", Items, "a c"),
         new("RPUSH K a", "RPUSHX K b", "RPUSHX K c", Items, "a b c", Reversed: "a c b"),
         new("RPUSH K a", "DEL K", "LPUSH K b; RPUSHX K c", Items, "b c"),
@@ -76,7 +82,7 @@ public sealed class UpdateTests
     [DataRow(Delivery.Exchange, false)]
     [DataRow(Delivery.Exchange, true)]
     public void Update_ConcurrentWithADelete_GoesWithIt(Delivery delivery, bool restarts) =>
-        Play(WithDeletes, delivery, restarts);
+        Play([.. WithDeletes, WithALargeTrim], delivery, restarts);
 
     [TestMethod]
     [DataRow(Delivery.Stream, false)]
@@ -157,7 +163,7 @@ public sealed class UpdateTests
         Conflict[] conflicts, Delivery delivery, bool restarts, Func<SimulationOptions, SimulationOptions>? change = null)
     {
         using var cluster = new ScenarioCluster(delivery, options =>
-            (change?.Invoke(options) ?? options) with { SentWholeBytes = Large.Length / 2 });
+            (change?.Invoke(options) ?? options) with { SentWholeBytes = Large.Length / 2, RangeTombstoneElements = 4 });
         (Conflict Conflict, string Key, int Variant)[] plays =
             [.. conflicts.SelectMany(static (one, i) => Enumerable.Range(0, 4).Select(n => (one, $"k{i}-{n}-", n)))];
         static string[] on(string key, string commands) =>
