@@ -43,16 +43,15 @@ public static class CausalJoin
             }
         }
 
-        for (int i = 0; i < cell.DeadlineList.Count; i++)
+        foreach (CellDeadline entry in cell.DeadlineList.ToArray())
         {
-            CellDeadline entry = cell.DeadlineList[i];
-            int at = other.FindDeadline(entry.Origin);
-            bool same = at >= 0 && other.DeadlineList[at] == entry;
-            if (entry.IsLive && !same && otherApplied(new Dot(entry.Stamp, entry.Origin)))
+            if (entry.IsLive && !Keeps(other, entry) && otherApplied(new Dot(entry.Stamp, entry.Origin)))
             {
-                cell.DeadlineList[i] = entry with { Deadline = Cell.DeadDeadline };
+                cell.AddDeadline(entry with { Deadline = Cell.DeadDeadline });
             }
         }
+
+        cell.DropPurgedTotals(other, otherApplied);
 
         for (int i = 0; i < cell.SlotList.Count; i++)
         {
@@ -66,5 +65,17 @@ public static class CausalJoin
                 cell.Version = Stamp.Max(cell.Version, now);
             }
         }
+    }
+
+    /// <summary>Whether the other side has not removed an entry. Removing a carried one would have removed its origin's
+    /// set entry too. One that a later entry has replaced is left to the join, which keeps the end of its life.</summary>
+    private static bool Keeps(Cell other, in CellDeadline entry)
+    {
+        int at = other.FindDeadline(entry.Origin);
+        CellDeadline? set = at >= 0 && other.DeadlineList[at].IsLive ? other.DeadlineList[at] : null;
+        return entry.IsCarried
+            ? set is not null || (other.FindDeadline(entry.Origin, isCarried: true) is >= 0 and int carried &&
+                other.DeadlineList[carried].Stamp >= entry.Stamp)
+            : set?.Stamp >= entry.Stamp;
     }
 }

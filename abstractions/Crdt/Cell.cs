@@ -12,8 +12,8 @@ namespace Marekvs.Abstractions.Crdt;
 /// removal. One entry per origin is exact, not an approximation: an origin always sees its own past, so whoever saw its newest dot saw all before.
 /// </para>
 /// <para>
-/// Deadlines: each value write contributes "no deadline" under its own dot unless an entry with that dot or a later
-/// one of the same origin says otherwise; the effective deadline is the largest live one.
+/// Expiry: a value has no deadline unless its origin has an entry with that dot or a later one. The entries make up
+/// the cell's <see cref="Life"/>, and what belongs to an earlier life is hidden.
 /// </para>
 /// </summary>
 /// <remarks>A record is the whole lattice element: value, counter and time to live of a string or of an element travel
@@ -37,7 +37,7 @@ public sealed class Cell
     /// <summary>The counter slots, sorted by origin.</summary>
     public IReadOnlyList<CounterSlot> Slots => _slots;
 
-    /// <summary>The explicit register entries, sorted by origin.</summary>
+    /// <summary>The expiry entries, sorted by origin; a set one precedes a carried one.</summary>
     public IReadOnlyList<CellDeadline> Deadlines => _deadlines;
 
     /// <summary>The lists themselves, for the codec and the causal join: who changes them keeps them sorted.</summary>
@@ -53,13 +53,65 @@ public sealed class Cell
     /// replica has seen this.</summary>
     public Stamp Version { get; internal set; }
 
-    /// <summary>What is held and not shown until it is certain that its deadline counts; null for nothing.
-    /// Neither bytes nor digests tell of it, for it is of this node alone.</summary>
-    public CellEnding? Ending { get; set; }
+    /// <summary>Hides what is stamped up to here, for a reason outside the record: its key has begun another life, or
+    /// it has expired and is retained. It is stored, but is neither joined nor part of the digest.</summary>
+    public Stamp HiddenThrough { get; set; }
 
-    /// <summary>Whether something live is held that is not shown.</summary>
-    public bool IsHiding => Ending is not null &&
-        (_dots.Exists(dot => dot.IsLive && !Shows(dot)) || _slots.Exists(slot => slot.IsPresent && !Shows(slot)));
+    /// <summary>Where the previous life ended, or zero. It stands for that life's entries, which later ones replace, and
+    /// counts as long as any entry does. It is joined by maximum, and is not part of the digest.</summary>
+    public Stamp PreviousEnd
+    {
+        get => field != Stamp.Zero && _deadlines.Exists(static entry => entry.IsLive) ? field : Stamp.Zero;
+        set;
+    }
+
+    /// <summary>Its current life.</summary>
+    public Life Life => _deadlines.Count > 0 && IsOfFormat3 && HiddenThrough == Stamp.Zero ? LongestLife() : Life.Of(this);
+
+    /// <summary>See <see cref="Life.Cut"/>.</summary>
+    public Stamp Cut => _deadlines.Count == 0 ? HiddenThrough : Life.Cut;
+
+    /// <summary>The oldest write that its content continues, hidden or not. A node that knows it may renew the cell.
+    /// </summary>
+    public Stamp Oldest
+    {
+        get
+        {
+            Stamp oldest = ContentAfter(Stamp.Zero).Oldest;
+            foreach (CellDot dot in _dots.Where(static dot => dot.IsLive))
+            {
+                oldest = dot.IsUpdate ? Stamp.Min(oldest, dot.Root.Stamp) : oldest;
+                oldest = dot.Inserted == Stamp.Zero ? oldest : Stamp.Min(oldest, dot.Inserted);
+            }
+
+            return _deadlines.Where(static entry => entry.IsLive).Aggregate(oldest, static (least, entry) => Stamp.Min(least, entry.Since));
+        }
+    }
+
+    /// <summary>The newest stamp of its values and increments; zero if it has none.</summary>
+    public Stamp Newest => ContentAfter(Stamp.Zero).Newest;
+
+    /// <summary>The number of its parts, which tells whether something was dropped.</summary>
+    public int Size => _dots.Count + _deadlines.Count + _slots.Sum(static slot => slot.HasEarlier ? 2 : 1);
+
+    /// <summary>Whether one origin has written its only value or counter and its TTL. The entries then follow from the
+    /// deadline and its stamp; see <see cref="AddOwnDeadline"/>.</summary>
+    public bool HasOwnDeadlineOnly => HiddenThrough == Stamp.Zero && PreviousEnd == Stamp.Zero &&
+        _deadlines is [{ IsLive: true, IsCarried: false } set, ..] && (_dots, _slots) switch
+        {
+            ([{ IsLive: true } dot], []) => dot.Origin == set.Origin && _deadlines.Count == 1,
+            ([], [{ IsPresent: true, HasEarlier: false } slot]) =>
+                slot.Origin == set.Origin && slot.Generation <= set.End &&
+                (_deadlines.Count == 1 || (_deadlines is [_, var carried] && IsOfIncrement(carried))),
+            _ => false,
+        };
+
+    /// <summary>Whether it is unchanged since data format 3 stored it. Its longest deadline still counts then, as it
+    /// does in the stored indexes.</summary>
+    internal bool IsOfFormat3 { get; set; }
+
+    /// <summary>Whether it holds something of an ended life.</summary>
+    public bool IsHiding => Cut != Stamp.Zero;
 
     /// <summary>Whether nothing at all is held, not even a tombstone.</summary>
     public bool IsEmpty => _dots.Count == 0 && _slots.Count == 0 && _deadlines.Count == 0;
@@ -69,7 +121,7 @@ public sealed class Cell
     {
         get
         {
-            bool isLive = false;
+            (bool isLive, Stamp cut) = (false, Cut);
             foreach (CellDot dot in _dots)
             {
                 if (dot.State == DotState.Final)
@@ -77,7 +129,7 @@ public sealed class Cell
                     return HasCounter;
                 }
 
-                isLive |= Shows(dot);
+                isLive |= Shows(dot, cut);
             }
 
             return isLive || HasCounter;
@@ -93,9 +145,10 @@ public sealed class Cell
     {
         get
         {
+            Stamp cut = _slots.Count == 0 ? default : Cut;
             foreach (ref readonly CounterSlot slot in CollectionsMarshal.AsSpan(_slots))
             {
-                if (Shows(slot))
+                if (Shows(slot, cut))
                 {
                     return true;
                 }
@@ -111,12 +164,12 @@ public sealed class Cell
     {
         get
         {
-            CounterSum sum = default;
+            (CounterSum sum, Stamp cut) = (default, Cut);
             foreach (ref readonly CounterSlot slot in CollectionsMarshal.AsSpan(_slots))
             {
-                if (Shows(slot))
+                if (Shows(slot, cut))
                 {
-                    sum += slot.Worth;
+                    sum += slot.EarlierSince > cut ? slot.Earlier + slot.Worth : slot.Worth;
                 }
             }
 
@@ -124,44 +177,23 @@ public sealed class Cell
         }
     }
 
-    /// <summary>The largest live deadline in unix milliseconds, or <see cref="NoDeadline"/>.</summary>
-    public long EffectiveDeadline
-    {
-        get
-        {
-            long largest = DeadDeadline;
-            foreach (CellDeadline entry in _deadlines)
-            {
-                largest = Math.Max(largest, entry.Deadline);
-            }
-
-            bool isHidden = HasFinal;
-            foreach (CellDot dot in _dots)
-            {
-                if (dot.IsLive && !isHidden && FindDeadline(dot.Origin) < 0)
-                {
-                    return NoDeadline;
-                }
-            }
-
-            return largest == DeadDeadline ? NoDeadline : largest;
-        }
-    }
+    /// <summary>The deadline of its life in unix milliseconds, or <see cref="NoDeadline"/>.</summary>
+    public long EffectiveDeadline => _deadlines.Count == 0 ? NoDeadline : Life.Deadline;
 
     /// <summary>The earliest insertion among the values and counter slots that are shown.</summary>
     public Stamp Inserted
     {
         get
         {
-            Stamp first = Stamp.Latest;
+            (Stamp first, Stamp cut) = (Stamp.Latest, Cut);
             foreach (ref readonly CellDot dot in CollectionsMarshal.AsSpan(_dots))
             {
-                first = Shows(dot) ? Stamp.Min(first, dot.Inserted == Stamp.Zero ? dot.Stamp : dot.Inserted) : first;
+                first = Shows(dot, cut) ? Stamp.Min(first, dot.Inserted == Stamp.Zero ? dot.Stamp : dot.Inserted) : first;
             }
 
             foreach (ref readonly CounterSlot slot in CollectionsMarshal.AsSpan(_slots))
             {
-                first = Shows(slot) ? Stamp.Min(first, slot.Generation) : first;
+                first = Shows(slot, cut) ? Stamp.Min(first, slot.Generation) : first;
             }
 
             return first;
@@ -172,6 +204,17 @@ public sealed class Cell
     /// <param name="visible">The dot.</param>
     /// <returns>False when no dot is live; a counter may still be visible.</returns>
     public bool TryGetVisible(out CellDot visible)
+    {
+        Stamp cut = Cut;
+        bool isFound = TryFindWinner(cut, out CellDot winner);
+        bool isUnion = isFound && winner.State == DotState.LiveUnion &&
+            !_dots.Exists(dot => Shows(dot, cut) && dot.State != DotState.LiveUnion);
+        visible = isUnion ? winner with { Payload = UnionOr(winner.Payload) } : winner;
+        return isFound;
+    }
+
+    /// <summary>The dot that wins among those after a cut.</summary>
+    internal bool TryFindWinner(Stamp cut, out CellDot visible)
     {
         visible = default;
         bool any = false;
@@ -184,7 +227,7 @@ public sealed class Cell
                 return false;
             }
 
-            if (!Shows(dot))
+            if (!Shows(dot, cut))
             {
                 continue;
             }
@@ -198,20 +241,14 @@ public sealed class Cell
             any = true;
         }
 
-        if (!any || !uniform || visible.State == DotState.Live)
+        if (!any || !uniform || visible.State is DotState.Live or DotState.LiveUnion)
         {
             return any;
         }
 
-        if (visible.State == DotState.LiveUnion)
-        {
-            visible = visible with { Payload = UnionOr(visible.Payload) };
-            return true;
-        }
-
         foreach (CellDot dot in _dots)
         {
-            if (Shows(dot) && PreferMarked(dot, visible))
+            if (Shows(dot, cut) && PreferMarked(dot, visible))
             {
                 visible = dot;
             }
@@ -237,10 +274,37 @@ public sealed class Cell
     }
 
     /// <summary>Whether a reader may see a dot.</summary>
-    internal bool Shows(in CellDot dot) => dot.IsLive && Ending?.Covers(dot.Stamp) != true;
+    internal bool Shows(in CellDot dot) => Shows(dot, Cut);
 
     /// <summary>Whether a reader may see what a slot counts.</summary>
-    internal bool Shows(in CounterSlot slot) => slot.IsPresent && Ending?.Covers(slot.Updated) != true;
+    internal bool Shows(in CounterSlot slot) => Shows(slot, Cut);
+
+    /// <summary>The oldest and the newest stamp of the values and increments after a cut.</summary>
+    internal (Stamp Oldest, Stamp Newest) ContentAfter(Stamp cut)
+    {
+        (Stamp oldest, Stamp newest) = (Stamp.Latest, Stamp.Zero);
+        foreach (ref readonly CellDot dot in CollectionsMarshal.AsSpan(_dots))
+        {
+            if (Shows(dot, cut))
+            {
+                (oldest, newest) = (Stamp.Min(oldest, dot.Stamp), Stamp.Max(newest, dot.Stamp));
+            }
+        }
+
+        foreach (ref readonly CounterSlot slot in CollectionsMarshal.AsSpan(_slots))
+        {
+            if (Shows(slot, cut))
+            {
+                oldest = Stamp.Min(oldest, slot.EarlierSince > cut ? slot.EarlierSince : slot.Generation);
+                newest = Stamp.Max(newest, slot.Updated);
+            }
+        }
+
+        return (oldest, newest);
+    }
+
+    /// <summary>Whether an entry is the one that the last increment of its origin has carried.</summary>
+    internal bool IsOfIncrement(in CellDeadline entry) => entry.IsCarried && FindSlot(entry.Origin)?.Updated == entry.Stamp;
 
     internal bool HasFinal => _dots.Exists(dot => dot.State == DotState.Final);
 
@@ -328,23 +392,44 @@ public sealed class Cell
         }
     }
 
-    /// <summary>Joins in a register entry.</summary>
+    /// <summary>Joins in an expiry entry.</summary>
     /// <param name="entry">The entry.</param>
     public void AddDeadline(in CellDeadline entry)
     {
-        int at = FindDeadline(entry.Origin);
+        CellDeadline added = entry.IsLive ? entry : new CellDeadline(entry.Origin, entry.Stamp, DeadDeadline);
+        foreach (CellDeadline own in CollectionsMarshal.AsSpan(_deadlines))
+        {
+            // Its writer may have purged the previous life, which is still here.
+            PreviousEnd = own.Origin == added.Origin ? Stamp.Max(PreviousEnd, own.EndBefore(added)) : PreviousEnd;
+        }
+
+        int at = FindDeadline(added.Origin, added.IsCarried);
         if (at < 0)
         {
             MakeRoom(_deadlines);
-            _deadlines.Insert(~at, entry);
+            _deadlines.Insert(~at, added);
         }
-        else if (entry.Stamp > _deadlines[at].Stamp ||
-            (entry.Stamp == _deadlines[at].Stamp && entry.Deadline < _deadlines[at].Deadline))
+        else
         {
-            _deadlines[at] = entry;
+            _deadlines[at] = CellDeadline.Join(_deadlines[at], added);
         }
 
         DropSuperseded(entry.Origin);
+    }
+
+    /// <summary>Gives the only value or counter a TTL of its own origin. The life began with that content, and a later
+    /// increment has carried it.</summary>
+    /// <param name="given">When the TTL was set.</param>
+    /// <param name="deadline">Unix milliseconds.</param>
+    public void AddOwnDeadline(Dot given, long deadline)
+    {
+        (Stamp oldest, Stamp newest) = ContentAfter(Stamp.Zero);
+        var life = new Life(Stamp.Zero, oldest, Stamp.Latest, deadline);
+        AddDeadline(life.EntryOf(given, deadline));
+        if (_slots.Count > 0 && newest > given.Stamp && deadline != NoDeadline)
+        {
+            AddDeadline(life.EntryOf(new Dot(newest, given.Origin), deadline) with { IsCarried = true });
+        }
     }
 
     /// <summary>Joins another state or a delta of the same element into this one.</summary>
@@ -352,10 +437,14 @@ public sealed class Cell
     public void Join(Cell other)
     {
         ArgumentNullException.ThrowIfNull(other);
+        IsOfFormat3 = false;
+        Stamp previousEnd = Stamp.Max(PreviousEnd, other.PreviousEnd);
         foreach (CellDeadline entry in other._deadlines)
         {
             AddDeadline(entry);
         }
+
+        PreviousEnd = Stamp.Max(PreviousEnd, previousEnd);
 
         foreach (CellDot dot in other._dots)
         {
@@ -371,7 +460,8 @@ public sealed class Cell
     /// <summary>A copy that shares payloads.</summary>
     public Cell Clone()
     {
-        var copy = new Cell { Version = Version, Ending = Ending };
+        var copy = new Cell { Version = Version, IsOfFormat3 = IsOfFormat3 };
+        (copy.HiddenThrough, copy.PreviousEnd) = (HiddenThrough, PreviousEnd);
         MakeRoom(copy._dots, _dots.Count);
         copy._dots.AddRange(_dots);
         MakeRoom(copy._slots, _slots.Count);
@@ -451,6 +541,7 @@ public sealed class Cell
         // A dead dot may stand for a final removal that has yet to arrive, and that the vector would let pass.
         _dots.RemoveAll(dot => dot.State is not (DotState.Final or DotState.Dead) && clear.Covers(dot.Dot));
         _deadlines.RemoveAll(entry => clear.Covers(new Dot(entry.Stamp, entry.Origin)));
+        DropEarlier(slot => clear.Covers(new Dot(slot.EarlierSince, slot.Origin)));
     }
 
     /// <summary>Takes out of a delta what is applied already: joined again, it would bring back what was removed and
@@ -470,31 +561,61 @@ public sealed class Cell
         _dots.RemoveAll(dot => dot.IsLive);
         _deadlines.RemoveAll(entry => entry.IsLive);
         _slots.RemoveAll(slot => slot.IsPresent);
+        HiddenThrough = Stamp.Zero;
     }
 
-    /// <summary>Drops what was written before a moment.</summary>
-    /// <param name="unixMilliseconds">The moment.</param>
-    /// <returns>Whether something visible is left; else nothing was dropped.</returns>
-    public bool DropOlderThan(long unixMilliseconds) => DropOlderThan(unixMilliseconds, Stamp.Zero);
-
-    /// <summary>Drops what was written before a moment, or up to a stamp.</summary>
-    /// <param name="unixMilliseconds">The moment.</param>
-    /// <param name="through">The stamp.</param>
-    /// <returns>Whether something visible is left; else nothing was dropped.</returns>
-    public bool DropOlderThan(long unixMilliseconds, Stamp through)
+    /// <summary>Whether a value, an increment or a live entry is stamped within a range.</summary>
+    /// <param name="after">The stamp before the range.</param>
+    /// <param name="through">Its last stamp.</param>
+    public bool HoldsBetween(Stamp after, Stamp through)
     {
-        var ending = new CellEnding(unixMilliseconds, through);
-        bool isOld(Stamp stamp) => ending.Covers(stamp);
-        if (!_dots.Exists(dot => dot.IsLive && !isOld(dot.Stamp)) &&
-            !_slots.Exists(slot => slot.IsPresent && !isOld(slot.Updated)))
-        {
-            return false;
-        }
+        bool isWithin(Stamp stamp) => stamp > after && stamp <= through;
+        return _dots.Exists(dot => dot.IsLive && isWithin(dot.Stamp)) ||
+            _slots.Exists(slot => slot.IsPresent && (isWithin(slot.Updated) || isWithin(slot.EarlierSince))) ||
+            _deadlines.Exists(entry => entry.IsLive && isWithin(entry.Stamp));
+    }
 
-        _dots.RemoveAll(dot => dot.IsLive && isOld(dot.Stamp));
-        _slots.RemoveAll(slot => slot.IsPresent && isOld(slot.Updated));
-        _deadlines.RemoveAll(entry => entry.IsLive && isOld(entry.Stamp));
-        return true;
+    /// <summary>Drops what belongs to ended lives, and the entry that has only marked the start of the next one.</summary>
+    public void Purge()
+    {
+        Stamp cut = Cut;
+        _dots.RemoveAll(dot => dot.IsLive && !Shows(dot, cut));
+        _slots.RemoveAll(slot => slot.IsPresent && !Shows(slot, cut));
+        DropEarlier(slot => slot.EarlierSince <= cut);
+
+        _deadlines.RemoveAll(entry => entry.IsLive && (entry.Reach <= cut || entry.Stamp <= HiddenThrough ||
+            (entry.IsCarried && (entry.Stamp <= cut || entry.Deadline == NoDeadline))));
+        (HiddenThrough, PreviousEnd) = (Stamp.Zero, Stamp.Zero);
+    }
+
+    /// <summary>Drops each <see cref="CounterSlot.Earlier"/> that another replica has applied and no longer has.
+    /// </summary>
+    /// <param name="other">Its state.</param>
+    /// <param name="isApplied">Whether its applied vector covers a dot.</param>
+    public void DropPurgedTotals(Cell other, Func<Dot, bool> isApplied) => DropEarlier(slot =>
+        other.FindSlot(slot.Origin) is var theirs && theirs?.EarlierSince != slot.EarlierSince &&
+        theirs?.Generation != slot.EarlierSince && isApplied(new Dot(slot.EarlierSince, slot.Origin)));
+
+    private void DropEarlier(Predicate<CounterSlot> isGone)
+    {
+        foreach (ref CounterSlot slot in CollectionsMarshal.AsSpan(_slots))
+        {
+            slot = slot.HasEarlier && isGone(slot) ? slot.WithoutEarlier() : slot;
+        }
+    }
+
+    private static bool Shows(in CellDot dot, Stamp cut) => dot.IsLive && dot.Stamp > cut;
+
+    private static bool Shows(in CounterSlot slot, Stamp cut) => slot.IsPresent && slot.Updated > cut;
+
+    /// <summary>See <see cref="IsOfFormat3"/>.</summary>
+    private Life LongestLife()
+    {
+        CellDeadline longest = _deadlines.MaxBy(static entry => entry.Deadline);
+        Stamp since = longest.Since;
+        return !longest.IsLive || (!HasFinal && _dots.Exists(dot => dot.IsLive && FindDeadline(dot.Origin) < 0))
+            ? new Life(Stamp.Zero, since, Stamp.Latest, NoDeadline)
+            : new Life(Stamp.Zero, since, Stamp.Max(longest.End, Newest), longest.Deadline);
     }
 
     /// <summary>The union of the live payloads, or the newest of them when it stands alone or one is no sketch.</summary>
@@ -545,13 +666,20 @@ public sealed class Cell
     internal int FindDot(Origin origin) => CollectionsMarshal.AsSpan(_dots).BinarySearch(new OriginOf(origin));
 
     /// <inheritdoc cref="FindDot"/>
-    internal int FindDeadline(Origin origin) => CollectionsMarshal.AsSpan(_deadlines).BinarySearch(new OriginOf(origin));
+    internal int FindDeadline(Origin origin, bool isCarried = false) =>
+        CollectionsMarshal.AsSpan(_deadlines).BinarySearch(new OriginOf(origin, isCarried));
 
-    /// <summary>A later value write of the same origin replaces its register entry by its own implicit one.</summary>
+    /// <summary>A value replaces its origin's earlier entries, and a set or dead entry its carried one.</summary>
     private void DropSuperseded(Origin origin)
     {
         int dot = FindDot(origin);
         int entry = FindDeadline(origin);
+        if (FindDeadline(origin, isCarried: true) is >= 0 and int carried && _deadlines[carried].Stamp <=
+            Stamp.Max(dot < 0 ? default : _dots[dot].Stamp, entry < 0 ? default : _deadlines[entry].Stamp))
+        {
+            _deadlines.RemoveAt(carried);
+        }
+
         if (dot >= 0 && entry >= 0 &&
             (_deadlines[entry].Stamp < _dots[dot].Stamp || IsImplied(_deadlines[entry], _dots[dot])))
         {
@@ -564,10 +692,11 @@ public sealed class Cell
         entry.Deadline == NoDeadline && entry.Stamp == dot.Stamp;
 
     /// <summary>Finds entries by their origin.</summary>
-    private readonly struct OriginOf(Origin origin) : IComparable<CellDot>, IComparable<CellDeadline>
+    private readonly struct OriginOf(Origin origin, bool isCarried = false) : IComparable<CellDot>, IComparable<CellDeadline>
     {
         public int CompareTo(CellDot other) => origin.CompareTo(other.Origin);
 
-        public int CompareTo(CellDeadline other) => origin.CompareTo(other.Origin);
+        public int CompareTo(CellDeadline other) =>
+            origin == other.Origin ? isCarried.CompareTo(other.IsCarried) : origin.CompareTo(other.Origin);
     }
 }

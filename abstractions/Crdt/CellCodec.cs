@@ -1,16 +1,19 @@
+using System.Runtime.InteropServices;
+
 namespace Marekvs.Abstractions.Crdt;
 
 /// <summary>The bytes of a <see cref="Cell"/>, in the journal, in the store and on the wire alike.</summary>
 /// <remarks>
 /// Canonical bytes, a function of the lattice element; lists sorted by origin; little-endian.
 /// <code>
-/// flags u8: 0x01 many | 0x02 counters | 0x04 deadlines | 0x08 inserted
+/// flags u8: 0x01 many | 0x02 counters | 0x04 deadlines | 0x08 inserted | 0x10 lives
 /// one live unmarked dot, no slots, no deadline but its own:
 ///   flags | stamp u64 | origin u32 | [deadline i64, when 0x04] | [inserted, when 0x08] | payload to the end
 /// anything else:
 ///   flags | n varint | n x { origin u32 | stamp u64 | state u8 | no removal: length varint, payload }    state: DotState
 ///         | 0x02: version u64 | m varint | m x slot (see CounterSlot)
 ///         | 0x04: k varint | k x { origin u32 | stamp u64 | deadline i64 }
+///         | 0x10: see LifeCodec
 /// state + 0x80: Added has a Patch in the place of its payload, a live dot the revisions of a PatchedValue behind it
 /// state + 0x40: inserted follows the state of a live dot or a final removal
 /// state + 0x20: a root follows that, as origin u32 | stamp u64 (see CellRoots)
@@ -24,6 +27,7 @@ public static class CellCodec
     private const byte CountersFlag = 2;
     private const byte DeadlinesFlag = 4;
     private const byte InsertedFlag = 8;
+    private const byte LivesFlag = 0x10;
     private const byte InsertedState = 0x40;
     private const byte RootState = 0x20;
     private const byte PatchesFlag = 0x80;
@@ -137,18 +141,23 @@ public static class CellCodec
         slot.Write(writer);
     }
 
-    /// <summary>Encodes the delta of an EXPIRE that has no other origin's entry to cover.</summary>
+    /// <summary>Encodes the delta of one expiry entry without a <see cref="Cell"/> object.</summary>
     /// <param name="writer">Where to.</param>
     /// <param name="entry">The writer's own entry.</param>
     public static void WriteExpire(RecordWriter writer, in CellDeadline entry)
     {
         ArgumentNullException.ThrowIfNull(writer);
-        writer.WriteByte(ManyFlag | DeadlinesFlag);
+        bool hasLives = !LifeCodec.IsDefault(entry);
+        writer.WriteByte((byte)(ManyFlag | DeadlinesFlag | (hasLives ? LivesFlag : 0)));
         writer.WriteLength(0);
         writer.WriteLength(1);
         writer.WriteUInt32(entry.Origin.Value);
         writer.WriteUInt64(entry.Stamp.Value);
         writer.WriteInt64(entry.Deadline);
+        if (hasLives)
+        {
+            LifeCodec.Write(writer, hiddenThrough: Stamp.Zero, previousEnd: Stamp.Zero, [entry], []);
+        }
     }
 
     /// <summary>Encodes the delta of a patch without a <see cref="Cell"/> object.</summary>
@@ -247,10 +256,15 @@ public static class CellCodec
         }
 
         var reader = new RecordReader(source);
-        ReadMany(cell, ref reader, omits);
+        bool hasLives = ReadMany(cell, ref reader, omits);
         if (omits is null)
         {
-            RefuseSecondSpelling(cell);
+            RefuseSecondSpelling(cell, hasLives);
+        }
+
+        if (!hasLives)
+        {
+            LifeCodec.Imply(cell);
         }
 
         return cell;
@@ -297,7 +311,8 @@ public static class CellCodec
     {
         int counters = cell.SlotList.Count > 0 ? CountersFlag : 0;
         int deadlines = cell.DeadlineList.Count > 0 ? DeadlinesFlag : 0;
-        writer.WriteByte((byte)(ManyFlag | counters | deadlines));
+        bool hasLives = LifeCodec.IsNeeded(cell);
+        writer.WriteByte((byte)(ManyFlag | counters | deadlines | (hasLives ? LivesFlag : 0)));
         writer.WriteLength(cell.DotList.Count);
         foreach (CellDot dot in cell.DotList)
         {
@@ -314,15 +329,22 @@ public static class CellCodec
             }
         }
 
-        if (cell.DeadlineList.Count > 0)
+        ReadOnlySpan<CellDeadline> entries = CollectionsMarshal.AsSpan(cell.DeadlineList);
+        if (!entries.IsEmpty)
         {
-            writer.WriteLength(cell.DeadlineList.Count);
-            foreach (CellDeadline entry in cell.DeadlineList)
+            entries = cell.HasOwnDeadlineOnly ? entries[..1] : entries;
+            writer.WriteLength(entries.Length);
+            foreach (CellDeadline entry in entries)
             {
                 writer.WriteUInt32(entry.Origin.Value);
                 writer.WriteUInt64(entry.Stamp.Value);
                 writer.WriteInt64(entry.Deadline);
             }
+        }
+
+        if (hasLives)
+        {
+            LifeCodec.Write(writer, cell.HiddenThrough, cell.PreviousEnd, entries, CollectionsMarshal.AsSpan(cell.SlotList));
         }
     }
 
@@ -398,10 +420,11 @@ public static class CellCodec
         return count;
     }
 
-    private static void ReadMany(Cell cell, ref RecordReader reader, Func<CellDot, EncodedPayload, bool>? omits)
+    /// <returns>Whether it has a <see cref="LifeCodec"/> section.</returns>
+    private static bool ReadMany(Cell cell, ref RecordReader reader, Func<CellDot, EncodedPayload, bool>? omits)
     {
         byte flags = reader.ReadByte();
-        if ((flags & ~(ManyFlag | CountersFlag | DeadlinesFlag)) != 0 || (flags & ManyFlag) == 0)
+        if ((flags & ~(ManyFlag | CountersFlag | DeadlinesFlag | LivesFlag)) != 0 || (flags & ManyFlag) == 0)
         {
             throw new RecordFormatException("unknown record flags");
         }
@@ -431,36 +454,53 @@ public static class CellCodec
 
         if ((flags & DeadlinesFlag) != 0)
         {
-            previous = -1;
             for (int n = Reserve(cell.DeadlineList, ReadCount(ref reader)); n > 0; n--)
             {
-                Origin origin = ReadOrigin(ref reader, ref previous);
+                var origin = new Origin(reader.ReadUInt32());
                 cell.DeadlineList.Add(new CellDeadline(origin, new Stamp(reader.ReadUInt64()), reader.ReadInt64()));
             }
         }
 
-        if (reader.Remaining != 0)
+        if ((flags & LivesFlag) != 0)
         {
-            throw new RecordFormatException("bytes follow the end of the record");
+            LifeCodec.Read(ref reader, cell);
         }
+
+        return reader.Remaining == 0
+            ? (flags & LivesFlag) != 0
+            : throw new RecordFormatException("bytes follow the end of the record");
     }
 
     /// <summary>Bytes stand for one lattice element and an element for one run of bytes; what a join could never
     /// leave behind, and a simple record written as many, would break digests that compare bytes.</summary>
-    private static void RefuseSecondSpelling(Cell cell)
+    private static void RefuseSecondSpelling(Cell cell, bool hasLives)
     {
         if (IsSimple(cell))
         {
             throw new RecordFormatException("a simple record is written in the long form");
         }
 
+        if (hasLives && !LifeCodec.IsNeeded(cell))
+        {
+            throw new RecordFormatException("a record spells out the lives that it implies");
+        }
+
+        CellDeadline? previous = null;
         foreach (CellDeadline entry in cell.DeadlineList)
         {
-            int dot = cell.FindDot(entry.Origin);
-            if (dot >= 0 && (entry.Stamp < cell.DotList[dot].Stamp || Cell.IsImplied(entry, cell.DotList[dot])))
+            if (previous is { } last && (entry.Origin < last.Origin ||
+                (entry.Origin == last.Origin && (last.IsCarried || !entry.IsCarried || entry.Stamp <= last.Stamp))))
+            {
+                throw new RecordFormatException("record lists are not sorted by origin");
+            }
+
+            if (cell.FindDot(entry.Origin) is >= 0 and int at && cell.DotList[at] is var dot &&
+                (entry.IsCarried ? entry.Stamp <= dot.Stamp : entry.Stamp < dot.Stamp || Cell.IsImplied(entry, dot)))
             {
                 throw new RecordFormatException("a deadline stands beside the write that replaced it");
             }
+
+            previous = entry;
         }
     }
 
@@ -483,7 +523,7 @@ public static class CellCodec
     /// <summary>Whether the short form holds it all: one live dot without a mark, no deadline but its own.</summary>
     private static bool IsSimple(Cell cell)
     {
-        if (cell.DotList.Count != 1 || cell.SlotList.Count != 0 ||
+        if (cell.DotList.Count != 1 || cell.SlotList.Count != 0 || cell.HiddenThrough != Stamp.Zero ||
             cell.DotList[0] is not { State: DotState.Live, Patched: null, HasRoot: false })
         {
             return false;
@@ -493,7 +533,7 @@ public static class CellCodec
         return cell.DeadlineList.Count switch
         {
             0 => true,
-            1 => cell.DeadlineList[0] is { IsLive: true } entry && new Dot(entry.Stamp, entry.Origin) == dot.Dot,
+            1 => cell.HasOwnDeadlineOnly && cell.DeadlineList[0].Stamp == dot.Stamp,
             _ => false,
         };
     }

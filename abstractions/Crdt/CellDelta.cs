@@ -86,7 +86,19 @@ public static class CellDelta
             }
         }
 
-        CoverDeadlines(delta, current);
+        foreach (CellDeadline seen in current.DeadlineList)
+        {
+            // An entry that was replaced before its value arrived: the value would have no TTL.
+            if (!seen.IsLive && current.FindDot(seen.Origin) < 0 && current.DotList.Count > 0)
+            {
+                delta.AddDot(new CellDot(seen.Origin, seen.Stamp, DotState.Dead, default));
+            }
+            else if (seen.IsLive)
+            {
+                delta.AddDeadline(seen with { Deadline = Cell.DeadDeadline });
+            }
+        }
+
         CellRoots.AddTombstones(delta, current);
         foreach (CounterSlot seen in current.SlotList)
         {
@@ -99,46 +111,37 @@ public static class CellDelta
         return delta;
     }
 
-    /// <summary>The delta of a removal of what is there and not shown.</summary>
+    /// <summary>The delta of a write that begins a life where nothing is visible. It removes the expiry entries that have
+    /// outlived their content, or they would apply to it. Those that hide an ended life stay.</summary>
     /// <param name="current">What the writer holds.</param>
-    /// <param name="dot">The write; it leaves no dot of its own.</param>
-    public static Cell RemoveHidden(Cell current, Dot dot)
+    public static Cell RemoveLeftovers(Cell current)
     {
         ArgumentNullException.ThrowIfNull(current);
-        var delta = new Cell();
-        foreach (CellDot seen in current.DotList)
+        (var delta, Stamp cut) = (new Cell(), current.Cut);
+        foreach (CellDeadline entry in current.DeadlineList.Where(entry => entry.IsLive && entry.Stamp > cut))
         {
-            if (seen.IsLive && !current.Shows(seen))
-            {
-                delta.DotList.Add(new CellDot(seen.Origin, seen.Stamp, DotState.Dead, default));
-            }
-        }
-
-        foreach (CounterSlot seen in current.SlotList)
-        {
-            if (seen.IsPresent && !current.Shows(seen))
-            {
-                delta.AddSlot(seen.Reset(), dot.Stamp);
-            }
+            delta.AddDeadline(entry with { Deadline = Cell.DeadDeadline });
         }
 
         return delta;
     }
 
-    /// <summary>The delta of an increment: the writer's own slot, and nothing else while something is visible. A counter
-    /// that begins where nothing is visible covers the deadlines seen, or one that a deletion did not see would become
-    /// its own.</summary>
+    /// <summary>The delta of an increment: the writer's own slot, and the TTL that it carries. If that slot belongs to an
+    /// ended life, a new generation begins.</summary>
     /// <param name="current">What the writer sees, or null.</param>
     /// <param name="dot">The write.</param>
     /// <param name="amount">What is added.</param>
     public static Cell Increment(Cell? current, Dot dot, CounterSum amount)
     {
-        var delta = new Cell();
-        CounterSlot? own = current?.FindSlot(dot.Origin);
-        delta.AddSlot(CounterSlot.Add(own is { } seen && current!.Shows(seen) ? own : null, dot, amount), dot.Stamp);
-        if (current is { IsVisible: false })
+        Cell delta = current is { IsVisible: false } ? RemoveLeftovers(current) : new Cell();
+        delta.AddSlot(
+            current?.FindSlot(dot.Origin) is { IsPresent: true } own && !current.Shows(own)
+                ? CounterSlot.Add(null, dot, amount) with { Earlier = own.Worth, EarlierSince = own.Generation }
+                : CounterSlot.Add(current?.FindSlot(dot.Origin), dot, amount),
+            dot.Stamp);
+        if (current is { Deadlines.Count: > 0, IsVisible: true, Life: { Deadline: not Cell.NoDeadline } life })
         {
-            CoverDeadlines(delta, current);
+            delta.AddDeadline(life.EntryOf(dot, life.Deadline) with { IsCarried = true });
         }
 
         return delta;
@@ -151,7 +154,14 @@ public static class CellDelta
     /// <param name="current">What the writer sees, or null.</param>
     /// <param name="dot">The write.</param>
     /// <param name="deadline">Unix milliseconds, or <see cref="Cell.NoDeadline"/>.</param>
-    public static Cell Expire(Cell? current, Dot dot, long deadline)
+    public static Cell Expire(Cell? current, Dot dot, long deadline) => Expire(current, dot, deadline, Stamp.Latest);
+
+    /// <summary>The same for the register of a collection, whose content is in other records.</summary>
+    /// <param name="current">What the writer sees, or null.</param>
+    /// <param name="dot">The write.</param>
+    /// <param name="deadline">Unix milliseconds, or <see cref="Cell.NoDeadline"/>.</param>
+    /// <param name="oldest">The stamp of the oldest content.</param>
+    public static Cell Expire(Cell? current, Dot dot, long deadline, Stamp oldest)
     {
         var delta = new Cell();
         if (current is not null)
@@ -167,14 +177,17 @@ public static class CellDelta
 
             foreach (CellDeadline seen in current.DeadlineList)
             {
-                if (seen.IsLive && seen.Origin != dot.Origin)
+                // A counter keeps what it carries: a delete that has seen only this write could not reset it.
+                if (seen.IsLive && seen.Origin != dot.Origin && !current.IsOfIncrement(seen))
                 {
                     delta.AddDeadline(seen with { Deadline = Cell.DeadDeadline });
                 }
             }
         }
 
-        delta.AddDeadline(new CellDeadline(dot.Origin, dot.Stamp, deadline));
+        Life life = (current ?? new Cell()).Life;
+        delta.AddDeadline((life with { Since = Stamp.Min(life.Since, oldest) }).EntryOf(dot, deadline));
+        delta.PreviousEnd = life.Cut;
         return delta;
     }
 
@@ -203,16 +216,5 @@ public static class CellDelta
         var delta = new Cell();
         delta.DotList.Add(newest with { State = DotState.Added, Payload = added });
         return delta;
-    }
-
-    private static void CoverDeadlines(Cell delta, Cell seen)
-    {
-        foreach (CellDeadline entry in seen.DeadlineList)
-        {
-            if (entry.IsLive)
-            {
-                delta.DeadlineList.Add(entry with { Deadline = Cell.DeadDeadline });
-            }
-        }
     }
 }

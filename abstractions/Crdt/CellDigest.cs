@@ -4,8 +4,8 @@ namespace Marekvs.Abstractions.Crdt;
 /// <remarks>
 /// <code>
 /// live dot      'v' | origin u32 | stamp u64 | LiveUnion: payload | patched: length u32, hash of touched blocks u64
-/// live deadline 't' | origin u32 | stamp u64 | deadline i64
-/// slot          'c' | slot (see CounterSlot)
+/// live deadline 't' | origin u32 | stamp u64 | deadline i64, unless an increment has carried it
+/// slot          'c' | slot (see CounterSlot) | 'e', if it has an earlier total
 /// </code>
 /// </remarks>
 public static class CellDigest
@@ -42,7 +42,7 @@ public static class CellDigest
 
         foreach (CellDeadline entry in cell.DeadlineList)
         {
-            if (entry.IsLive)
+            if (entry.IsLive && !cell.IsOfIncrement(entry))
             {
                 WriteDeadlineDigest(writer, entry);
             }
@@ -78,6 +78,10 @@ public static class CellDigest
         ArgumentNullException.ThrowIfNull(writer);
         writer.WriteByte((byte)'c');
         slot.Write(writer);
+        if (slot.HasEarlier)
+        {
+            writer.WriteByte((byte)'e');
+        }
     }
 
     /// <summary>The part of <see cref="WriteDigestInput"/> that one live register entry contributes.</summary>

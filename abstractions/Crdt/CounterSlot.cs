@@ -23,6 +23,15 @@ namespace Marekvs.Abstractions.Crdt;
 public readonly record struct CounterSlot(
     Origin Origin, Stamp Generation, Stamp Updated, CounterSum Total, Stamp ResetAt, CounterSum ResetTotal)
 {
+    /// <summary>What the previous generation was worth when its TTL ended. It counts if a late renewal shows that it has
+    /// not, and goes with any reset or purge.</summary>
+    public CounterSum Earlier { get; init; }
+
+    /// <summary>That generation; zero if there is none.</summary>
+    public Stamp EarlierSince { get; init; }
+
+    internal bool HasEarlier => EarlierSince != Stamp.Zero;
+
     /// <summary>Whether some update was not reset.</summary>
     public bool IsPresent => Updated > ResetAt;
 
@@ -30,7 +39,7 @@ public readonly record struct CounterSlot(
     public CounterSum Worth => Total - ResetTotal;
 
     /// <summary>The same slot with everything seen in it reset.</summary>
-    public CounterSlot Reset() => this with { ResetAt = Updated, ResetTotal = Total };
+    public CounterSlot Reset() => WithoutEarlier() with { ResetAt = Updated, ResetTotal = Total };
 
     /// <summary>The slot after an addition by its own origin.</summary>
     /// <param name="current">The slot as it is, or null.</param>
@@ -49,16 +58,20 @@ public readonly record struct CounterSlot(
     {
         if (left.Generation != right.Generation)
         {
-            return left.Generation > right.Generation ? left : right;
+            (CounterSlot newer, CounterSlot older) = left.Generation > right.Generation ? (left, right) : (right, left);
+            return older.Generation == newer.EarlierSince && !older.IsPresent ? newer.WithoutEarlier() : newer;
         }
 
         CounterSlot newest = left.Updated >= right.Updated ? left : right;
         CounterSlot reset = left.ResetAt >= right.ResetAt ? left : right;
         CounterSlot joined = newest with { ResetAt = reset.ResetAt, ResetTotal = reset.ResetTotal };
+        joined = left.HasEarlier && right.HasEarlier ? joined : joined.WithoutEarlier();
         return joined.Updated < joined.ResetAt
             ? joined with { Updated = joined.ResetAt, Total = joined.ResetTotal }
             : joined;
     }
+
+    internal CounterSlot WithoutEarlier() => this with { Earlier = default, EarlierSince = Stamp.Zero };
 
     internal void Write(RecordWriter writer)
     {

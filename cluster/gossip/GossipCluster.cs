@@ -86,8 +86,6 @@ internal sealed class GossipCluster : ICluster, IMessageRelay, ICommandRouter, I
 
     public Stamp AbsentKnowThrough => _replication.AbsentKnowThrough;
 
-    public long ReceivedThrough(VersionVector applied) => _replication.ReceivedThrough(applied);
-
     public long ClocksBehind => _replication.ClocksBehind;
 
     public IReadOnlyList<Origin> ConnectedWriters => _replication.ConnectedWriters;

@@ -95,6 +95,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
             Scratch = new ScratchFiles(options.JournalDirectory),
             Databases = new Databases(options.Databases),
             RangeSweeps = new RangeSweeps(jobs.Trims) { Threshold = options.RangeTombstoneElements },
+            HiddenSweeps = new HiddenSweeps(jobs.Trims),
             Room = options.Room,
             PagesEagerly = options.PagesEagerly,
             CommitsEachPartition = options.CommitsEachPartition,
@@ -155,8 +156,6 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         var watches = new PartitionWatches();
         StreamCursors cursors = _remembered.Cursors;
         _sweeper = new TombstoneSweeper(_data, _context, _reader, _tombstones, _changes);
-        var deadlines = new PassedDeadlines(_data, _context, _reader);
-        _data.Doubts.Hide = entry => deadlines.HideAgain(entry, new CallEffects(_data, _tombstones));
         _journalReader = new JournalReader(
             _context, journal, _remembered.Starts, _waits.Backlog, _context.HadPeers, prefetches: !options.RunsInline);
         var overtaken = new OvertakenStreams(_context.Applied);
@@ -192,7 +191,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         var pace = new CheckpointPace(
             options.CheckpointInterval, options.CheckpointIntervalUnderLoad, options.CheckpointBytes,
             options.SegmentBytes);
-        _rounds = new CheckpointRounds(_data, store, journal, pace, time, _state, _tombstones, _waits.Memory, () => RetainedFrom);
+        _rounds = new CheckpointRounds(_data, store, journal, pace, time, _state, _waits.Memory, () => RetainedFrom);
         Backup = new KeyspaceBackup(store, journal, _rounds, locks);
         Snapshots = new PartitionSnapshots(_context, store, journal, _rounds, _exchange);
         _archive = options.IsArchived ? new JournalArchive(_context, journal, options.JournalDirectory) : null;
@@ -213,7 +212,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         var upkeep = new Upkeep(_data, _context, journal);
         var cache = new StoreCache(_data, store, _runner);
         _collection = new QuietCollection(_data, journal, _rounds, time);
-        jobs.Trims.Add(_trims.SweepAll);
+        jobs.Trims.Add(_trims.SweepAll).Add(new HiddenSweeper(_data, _context, _reader, _tombstones, _changes).SweepAll);
         jobs.Flushes.Add(flushes.SweepAll);
         jobs.Maintenance
             .Add(journal.RetryPrepare)
@@ -823,7 +822,8 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         int space = _data.Databases.SpaceOf(database);
         return space != 0 && _data.Databases.CountsOf(space) is null
             ? default
-            : (partitions.Sum(partition => _data.CountIn(space, partition)), partitions.Sum(partition => _data.CountWithDeadlineIn(space, partition)));
+            : (partitions.Sum(partition => _data.CountIn(space, partition)) - _data.Partitions.CountRetained(space, partitions),
+                partitions.Sum(partition => _data.CountWithDeadlineIn(space, partition)));
     }
 
     /// <summary>The spaces of keys that databases stand for, to be changed and given to <see cref="MapDatabases"/>.
@@ -924,7 +924,6 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         bool isStoreAhead = recovery.LoadPartitions(_store, _journal.Sequence);
         _modules.Load(_store);
         _context.Clears.Load(_store);
-        _data.LateDeadlines.Load(_store);
         HiddenKeyCleanup.Load(_data, _store, _reader);
         _sweeper.Resume(_store);
         if (state is null)

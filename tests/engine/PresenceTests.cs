@@ -26,6 +26,7 @@ public sealed class PresenceTests
             residentElementsMax: 100, jobs)
         {
             RangeSweeps = new RangeSweeps(jobs.Trims),
+            HiddenSweeps = new HiddenSweeps(jobs.Trims),
             Kinds = new KindsInUse(types, path: null, isNew: true, NullLogger.Instance),
         };
         var applied = new AppliedTable();

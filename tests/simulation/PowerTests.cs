@@ -76,7 +76,7 @@ public sealed class PowerTests
     [TestMethod]
     public void TimeOfAWrite_Withheld_IsFound() =>
         Assert.Throws<AssertFailedException>(
-            () => ClockTests.KeepInTime(Delivery.Stream, ReplicationFault.ForgetMoment));
+            () => ClockTests.KeepInTime(Delivery.Stream, ReplicationFault.ForgetCarry));
 
     /// <summary>The search begins at a seed that is known to find the fault. The test prints the one that did.</summary>
     private static void AssertFound(int firstSeed, Func<int, SimulationOptions> optionsOf)

@@ -152,7 +152,6 @@ internal sealed class SimulatedNode : IDisposable
             options, _store, SimulatedModules.Table.Types, Time, new Random(_random.Next()), NullLogger.Instance);
         _keyspace.Faults = _options.Faults;
         _keyspace.Context.PendingDeleteBytesMax = _options.PendingDeleteBytesMax;
-        _keyspace.Data.Doubts.ListedMax = _options.StoresEveryDoubt ? 0 : null;
         _keyspace.Data.Tombstones.WeightMaxInTests = _options.StoresEveryTombstone ? 0 : null;
         _keyspace.Context.HadPeers |= _options.StoresEveryTombstone;
 
@@ -188,7 +187,6 @@ internal sealed class SimulatedNode : IDisposable
         cluster.IsActive = Replicator.IsActive;
         cluster.StableThrough = Replicator.StableThrough;
         cluster.AbsentKnowThrough = () => Replicator.Stability.AbsentKnowThrough;
-        cluster.ReceivedThrough = Replicator.Progress.ReceivedThrough;
 
         // Replication has its own thread, which can run before the first view.
         Conversations.Tick(now);

@@ -67,10 +67,7 @@ internal sealed record SimulationOptions
     /// <inheritdoc cref="Abstractions.Limits.PendingDeleteBytesMax"/>
     public int PendingDeleteBytesMax { get; init; } = Abstractions.Limits.PendingDeleteBytesMax;
 
-    /// <summary>Whether every key with a doubted deadline may leave memory, as on a replica that has many.</summary>
-    public bool StoresEveryDoubt { get; init; }
-
-    /// <summary>Whether counter resets and final removals leave memory at once.</summary>
+    /// <summary>Whether counter resets, final removals and expired content leave memory at once.</summary>
     public bool StoresEveryTombstone { get; init; }
 
     /// <summary>Whether replicas apply all entries in parts.</summary>

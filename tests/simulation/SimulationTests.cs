@@ -49,8 +49,8 @@ public sealed class SimulationTests
         ["split-entries"] = static seed => SimulationOptions.From(seed) with { SplitsEveryEntry = true, LargeKeyRecords = 16, HasFlushes = seed % 4 == 0 },
         ["paged-lists"] = SimulationOptions.WithPagedKeyLists,
         ["stored-deletes"] = static seed => (seed % 2 == 0 ? SimulationOptions.WithNewcomers(seed) : SimulationOptions.From(seed)) with { PendingDeleteBytesMax = 0 },
-        ["stored-doubts"] = static seed =>
-            SimulationOptions.From(seed) with { Families = Workload.Expiring, StoresEveryDoubt = true, IsCold = true, PromotesCollections = true, CheckpointMilliseconds = 100 },
+        ["stored-expiry"] = static seed =>
+            SimulationOptions.From(seed) with { Families = Workload.Expiring, StoresEveryTombstone = true, IsCold = true, PromotesCollections = true, CheckpointMilliseconds = 100 },
         ["stored-tombstones"] = static seed => SimulationOptions.From(seed) with
         {
             StoresEveryTombstone = true,
@@ -145,8 +145,8 @@ public sealed class SimulationTests
         RunMany(Seeds.Parse(Environment.GetEnvironmentVariable(SeedsVariable) ?? $"{FamilySeeds}"), "stored-deletes");
 
     [TestMethod]
-    public void DoubtsOnDisk_ManySeeds_Converge() =>
-        RunMany(Seeds.Parse(Environment.GetEnvironmentVariable(SeedsVariable) ?? TestSize.Of("2", whenLong: "100")), "stored-doubts");
+    public void ExpiredContentOnDisk_ManySeeds_Converge() =>
+        RunMany(Seeds.Parse(Environment.GetEnvironmentVariable(SeedsVariable) ?? TestSize.Of("2", whenLong: "100")), "stored-expiry");
 
     /// <summary>In seed 52, repair brings a delete while others are on disk.</summary>
     [TestMethod]

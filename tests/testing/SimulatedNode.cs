@@ -64,7 +64,6 @@ public sealed class SimulatedNode
         _inbox = Protocols.DeferApplies(replicator.Applies, Refuse);
         (cluster.StableThrough, cluster.IsActive) = (replicator.StableThrough, replicator.IsActive);
         cluster.AbsentKnowThrough = () => replicator.Stability.AbsentKnowThrough;
-        cluster.ReceivedThrough = replicator.Progress.ReceivedThrough;
         _commands.Open(Keyspace, registry.ToTable(), static () => null);
     }
 

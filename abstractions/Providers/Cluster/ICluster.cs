@@ -53,11 +53,6 @@ public interface ICluster : IAsyncDisposable
     /// nothing has expired before.</summary>
     long ClocksBehind => 0;
 
-    /// <summary>The time, in unix milliseconds by the slowest clock, up to which a vector has all writes that active nodes may have
-    /// made or applied. A later deadline may have been extended by a write that it lacks.</summary>
-    /// <param name="applied">What this node has applied in a partition.</param>
-    long ReceivedThrough(VersionVector applied) => long.MaxValue;
-
     /// <summary>The origins under which the nodes of this region write that are connected to this one now, and whose journals it
     /// takes in.</summary>
     IReadOnlyList<Origin> ConnectedWriters => [];

@@ -49,9 +49,6 @@ internal sealed class Replicator(
     /// <summary>What every active node has applied.</summary>
     public StabilityTracker Stability { get; } = new(replica, options.Fault);
 
-    /// <summary>What this node may still lack.</summary>
-    public PeerProgress Progress { get; } = new();
-
     /// <summary>Starts a turn of the protocols at once, from any thread.</summary>
     public Action Wake { get; init; } = static () => { };
 
@@ -534,7 +531,6 @@ internal sealed class Replicator(
             UpdateWriters();
         }
 
-        Progress.Hear(status);
         keeper.Hear(session.Node, status);
         if (keeper.IsUnderstood(session.Node))
         {
@@ -580,6 +576,5 @@ internal sealed class Replicator(
         ushort[] members = [.. _members, .. _left];
         NoteContacts();
         Stability.SetMembers(members, members.Where(isActive), _removed);
-        Progress.Forget(_sessions.Keys.Where(node => !_members.Contains(node) || !isActive(node)));
     }
 }

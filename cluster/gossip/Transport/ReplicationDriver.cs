@@ -236,9 +236,6 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
     /// <inheritdoc cref="StabilityTracker.ReadAbsent"/>
     public Dictionary<ushort, Stamp> Absent => _replicator.Stability.ReadAbsent();
 
-    /// <inheritdoc cref="ICluster.ReceivedThrough"/>
-    public long ReceivedThrough(VersionVector applied) => _replicator.Progress.ReceivedThrough(applied);
-
     /// <summary>The origins under which connected peers write.</summary>
     public IReadOnlyList<Origin> ConnectedWriters => _replicator.ConnectedWriters;
 

@@ -67,7 +67,7 @@ internal sealed class HiddenKeyCleanup(BuildServices services)
     }
 
     private static IEnumerable<CounterSlot> ForeignSlots(in RecordState record, Origin own) =>
-        record.HasCounter || record.IsHiding ? record.ToCell().Slots.Where(slot => slot.IsPresent && slot.Origin != own) : [];
+        record.HoldsCounter ? record.ToCell().Slots.Where(slot => slot.IsPresent && slot.Origin != own) : [];
 
     /// <summary>A node knows when it has abandoned a result. Another node's may have been abandoned with that node.</summary>
     private bool IsDue(KeyEntry entry, long idleMilliseconds) => entry.Role == KeyRole.Retired || (entry.HasContent &&

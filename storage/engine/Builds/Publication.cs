@@ -45,6 +45,9 @@ internal sealed class Publication
         HeadMove.ShareRows(data, from, to);
     }
 
+    /// <summary>Whether it gives a key elements without a TTL.</summary>
+    public bool IsPermanent(KeyEntry key) => key == _key && _record.Deadline == Cell.NoDeadline && !_result.Value.IsVisible;
+
     public void Apply(CallEffects effects)
     {
         // Repair may still bring the hidden key from a node that has yet to publish it.
@@ -61,7 +64,7 @@ internal sealed class Publication
 
     private void PublishValue(CallEffects effects)
     {
-        Cell survivors = _key.Value.Hiding(null).ToCell();
+        Cell survivors = _key.Value.Unhidden().ToCell();
         survivors.Clear(_record.Deleted);
         ValueMove.MoveValue(_data, effects, _result, _key, _record.Dot, _record.Deadline, survivors);
     }
@@ -81,7 +84,7 @@ internal sealed class Publication
         effects.SetRegister(_key, RecordState.From(register));
         foreach ((byte[] suffix, RecordState survivor) in _survivors)
         {
-            effects.SetElement(_key, suffix, Join(suffix[0], _key.Elements!.Get(suffix), survivor.Hiding(null)));
+            effects.SetElement(_key, suffix, Join(suffix[0], _key.Elements!.Get(suffix), survivor.Unhidden()));
         }
     }
 

@@ -47,7 +47,7 @@ internal sealed class CallCommit(
             return refusal;
         }
 
-        call.Expiry.TellMoment();
+        call.Expiry.CarryDeadlines();
         if (effects.Body.Length > entryBytesMax - JournalEntry.HeaderBytes)
         {
             return _tooLarge;

@@ -84,7 +84,7 @@ internal sealed class CallDeltas(CausalContext context, CallEffects effects)
     /// <summary>Whether a write over a record needs to say nothing of what it replaces.</summary>
     public bool IsPlain(in RecordState old, in PutOptions options) =>
         old.IsPlain && (old.IsEmpty || old.Origin == Dot.Origin) && options.State == DotState.Live &&
-        !IsUpdate(options);
+        !IsUpdate(options) && !ContinuesLife(old, options);
 
     /// <summary>Whether a write would leave a record as it is, but for a dot that says nothing to anybody.</summary>
     public bool IsUnchanged(
@@ -119,7 +119,7 @@ internal sealed class CallDeltas(CausalContext context, CallEffects effects)
             CellRoots.MakeUpdate(delta, current);
         }
 
-        CellDelta.SetInserted(delta, TakeInserted(entry, kind, old));
+        CellDelta.SetInserted(delta, kind.InsertionOrderMax == 0 && ContinuesLife(old, options) ? old.Oldest : TakeInserted(entry, kind, old));
         return Join(entry, kind, element, old, delta);
     }
 
@@ -144,7 +144,15 @@ internal sealed class CallDeltas(CausalContext context, CallEffects effects)
         }
 
         int token = BeginRecord(entry, kind.Tag, element);
-        CellCodec.WriteIncrement(effects.Body, counted.ToSlot());
+        if (MustCarry(old.Deadline))
+        {
+            CellDelta.Increment(old.ToCell(), Dot, amount).Write(effects.Body);
+        }
+        else
+        {
+            CellCodec.WriteIncrement(effects.Body, counted.ToSlot());
+        }
+
         EndRecord(token);
         return counted;
     }
@@ -164,7 +172,7 @@ internal sealed class CallDeltas(CausalContext context, CallEffects effects)
     public RecordState Remove(KeyEntry entry, RecordKind kind, ReadOnlySpan<byte> element, in RecordState old)
     {
         _hasRemoved = true;
-        Dot? deadline = old.Deadline == Cell.NoDeadline ? null : new Dot(old.DeadlineStamp, old.Origin);
+        Dot? deadline = old.Deadline == Cell.NoDeadline ? null : old.LastDot;
         if (!LeavesNoTombstone(entry.Partition, old, deadline))
         {
             return Join(entry, kind, element, old, CellDelta.Remove(old.ToCell(), Dot));
@@ -182,13 +190,6 @@ internal sealed class CallDeltas(CausalContext context, CallEffects effects)
 
         EndRecord(token);
         return default;
-    }
-
-    /// <summary>Removes what a record holds and does not show.</summary>
-    public RecordState RemoveHidden(KeyEntry entry, RecordKind kind, ReadOnlySpan<byte> element, in RecordState old)
-    {
-        _hasRemoved = true;
-        return Join(entry, kind, element, old, CellDelta.RemoveHidden(old.ToCell(), Dot));
     }
 
     /// <summary>Removes from a record what origins wrote up to a vector, here or not.</summary>
@@ -254,15 +255,77 @@ internal sealed class CallDeltas(CausalContext context, CallEffects effects)
         return RecordState.From(Joined(old, delta, entry.Partition));
     }
 
+    /// <summary>Begins another life of a collection that shows nothing, or that the call has replaced.</summary>
+    /// <param name="entry">The key.</param>
+    /// <param name="isMarked">Whether the register says that this life has no TTL, and where the last one ended.</param>
+    public RecordState BeginLife(KeyEntry entry, bool isMarked)
+    {
+        Cell register = entry.Elements!.Register.ToCell();
+        Cell delta = CellDelta.RemoveLeftovers(register);
+        if (isMarked)
+        {
+            // The call may have written the first elements already.
+            Stamp since = Stamp.Max(_began, new Stamp(register.Cut.Value + 1));
+            Renew();
+            delta.AddDeadline(new CellDeadline(Dot.Origin, Dot.Stamp, Cell.NoDeadline) { IsCarried = true, Since = since });
+            delta.PreviousEnd = register.Cut;
+        }
+
+        int token = BeginRecord(entry, StorageKeys.RegisterTag, default);
+        delta.Write(effects.Body);
+        EndRecord(token);
+        _hasRemoved = true;
+        return RecordState.From(Joined(entry.Elements.Register, delta, entry.Partition));
+    }
+
+    /// <summary>Repeats the TTL of a register or value under the call's last stamp. That record comes first in the entry, so
+    /// that nobody takes the others for writes after the deadline.</summary>
+    public RecordState Carry(KeyEntry entry, byte tag, in RecordState old)
+    {
+        bool isLate = entry.Attention <= Dot.Stamp.UnixMilliseconds;
+        bool isCarried = old.Cell is { } cell
+            ? cell.Deadlines.Any(own => own.IsLive && new Dot(own.Stamp, own.Origin) == Dot && (own.IsCarried || !isLate))
+            : old.Dot == Dot || (old.LastDot == Dot && !isLate);
+        if (isCarried || (context.Cluster.IsAlone && !isLate))
+        {
+            return old;
+        }
+
+        CellDeadline carried = old.Life.EntryOf(Dot, old.Deadline) with { IsCarried = true };
+        int from = effects.Body.Length;
+        effects.EndKey();
+        int token = BeginRecord(entry, tag, default);
+        CellCodec.WriteExpire(effects.Body, carried);
+        EndRecord(token);
+        effects.PutFirst(from);
+        effects.EndKey();
+        if (old.IsDeadline && old.Origin == Dot.Origin && old.DeadlineStamp < Dot.Stamp)
+        {
+            return old with { Stamp = Dot.Stamp };
+        }
+
+        var delta = new Cell();
+        delta.AddDeadline(carried);
+        return RecordState.From(Joined(old, delta, entry.Partition));
+    }
+
     public RecordState Expire(
         KeyEntry entry, byte tag, ReadOnlySpan<byte> element, in RecordState old, long deadline)
     {
         RenewStamp(old);
         int token = BeginRecord(entry, tag, element);
         RecordState state;
+        Life life = old.Life;
+
+        // A TTL covers all the elements that its writer has seen.
+        bool needsOldest = tag == StorageKeys.RegisterTag && !context.Cluster.IsAlone &&
+            (life.Since == Stamp.Latest || (old.IsDeadline && life.Since == old.DeadlineStamp));
+        life = needsOldest ? life with { Since = Stamp.Min(life.Since, entry.Elements!.Oldest) } : life;
         if (deadline != Cell.NoDeadline && SaysAlone(old, tag))
         {
-            var given = new CellDeadline(Dot.Origin, Dot.Stamp, deadline);
+            CellDeadline given = context.Cluster.IsAlone && !MustCarry(old.Deadline)
+                ? new CellDeadline(Dot.Origin, Dot.Stamp, deadline)
+                : life.EntryOf(Dot, deadline);
             CellCodec.WriteExpire(effects.Body, given);
             state = old.IsVisible ? old : RecordState.Register(given);
             state.Deadline = deadline;
@@ -270,7 +333,7 @@ internal sealed class CallDeltas(CausalContext context, CallEffects effects)
         }
         else
         {
-            Cell delta = CellDelta.Expire(old.ToCell(), Dot, deadline);
+            Cell delta = CellDelta.Expire(old.ToCell(), Dot, deadline, life.Since);
             Shipped(old, delta).Write(effects.Body);
             state = RecordState.From(Joined(old, delta, entry.Partition));
 
@@ -385,15 +448,6 @@ internal sealed class CallDeltas(CausalContext context, CallEffects effects)
         return new PendingClear(JournalEntry.EveryPartition, [], clear, Dot.Stamp);
     }
 
-    /// <summary>Says at the beginning of the entry what time it was.</summary>
-    public void TellMoment(KeyEntry entry, long unixMilliseconds)
-    {
-        int from = effects.Body.Length;
-        JournalEntry.WriteMoment(effects.Body, entry.Partition, entry.Name, unixMilliseconds);
-        effects.PutFirst(from);
-        effects.Records++;
-    }
-
     /// <summary>The record of a plain write.</summary>
     public RecordState Plain(byte[] payload, long deadline, Stamp inserted = default) => new()
     {
@@ -406,8 +460,17 @@ internal sealed class CallDeltas(CausalContext context, CallEffects effects)
         DeadlineStamp = deadline == Cell.NoDeadline ? Stamp.Zero : Dot.Stamp,
     };
 
+    /// <summary>Whether a write has to repeat a deadline: for peers, or because stamps are ahead of the clock, so that a
+    /// replay would take it for a write after that deadline.</summary>
+    private bool MustCarry(long deadline) =>
+        deadline != Cell.NoDeadline && (!context.Cluster.IsAlone || deadline <= Dot.Stamp.UnixMilliseconds);
+
     private static bool KeepsOrder(KeyEntry entry, RecordKind kind) =>
         kind.InsertionOrderMax > 0 && (entry.Elements?.CountOf(kind.Tag) ?? 0) <= kind.InsertionOrderMax;
+
+    /// <summary>Whether a value takes over a TTL, which a member that knows only its predecessor can renew.</summary>
+    private bool ContinuesLife(in RecordState old, in PutOptions options) =>
+        options.KeepDeadline && old is { IsVisible: true, Deadline: not Cell.NoDeadline } && !context.Cluster.IsAlone;
 
     /// <summary>A standalone node has no concurrent removals, so it writes no roots.</summary>
     private bool IsUpdate(in PutOptions options) => options.IsUpdate && !context.Cluster.IsAlone;
@@ -416,7 +479,7 @@ internal sealed class CallDeltas(CausalContext context, CallEffects effects)
     private RecordState Join(
         KeyEntry entry, RecordKind kind, ReadOnlySpan<byte> element, in RecordState old, Cell delta)
     {
-        if (old.HasCounter)
+        if (old.HoldsCounter)
         {
             // A reset may become a row with the key's name, after the commit. The size of the entry is all that limits those.
             effects.EndKey();

@@ -244,7 +244,7 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
         RememberElement(entry, suffix, was, elements.Knows(at, suffix), state);
         elements.Set(suffix, at, state, _types.KindOf(suffix[0]) is { IsQueued: true });
         Derive(entry, suffix, was, state);
-        if (elements is { Restamp.IsProvisional: true, IsVisible: false })
+        if (elements is { Restamp.IsProvisional: true, IsVisible: false, MayHide: false, HasEndedLife: false })
         {
             DropProvisionalDigest(entry);
         }
@@ -311,6 +311,11 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
         ref UndoStep step = ref Remember(entry, UndoKind.Register);
         step.State = elements.Register;
         step.Change = _digests.ChangeOf(entry, suffix, elements.Register, state);
+        if (state.Deadline == Cell.NoDeadline)
+        {
+            data.DeletedTtls.Note(entry.Partition, elements.Register.Deadline);
+        }
+
         elements.Register = state;
         ToggleElement(entry, step.Change);
         if (state.Cell is { HasMarkers: true })
@@ -424,20 +429,6 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
         ulong change = Remember(entry, UndoKind.Restamped).Change = elements.DigestSum ^ digest;
         elements.DigestSeed = 0;
         ToggleElement(entry, change);
-    }
-
-    /// <summary>Removes an element whose time is up; the key with the last.</summary>
-    /// <returns>False when that was the last.</returns>
-    public bool VanishElement(KeyEntry entry, ReadOnlySpan<byte> suffix)
-    {
-        SetElement(entry, suffix, entry.Elements!.Get(suffix).Tombstones);
-        if (entry.Elements.IsVisible)
-        {
-            return true;
-        }
-
-        EmptyElements(entry);
-        return false;
     }
 
     /// <summary>Lets the entry begin with what was written last.</summary>
@@ -582,7 +573,7 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
         return _changes;
     }
 
-    /// <summary>Notes a range tombstone, which changes a key before its digest.</summary>
+    /// <summary>Notes that readers see a key change although its digest does not, as by a range tombstone.</summary>
     public void NoteTrimmed(KeyEntry entry)
     {
         Touch(entry);
@@ -678,6 +669,7 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
         _filling = -1;
         ref UndoStep step = ref Remember(entry, UndoKind.Emptied);
         step.Change = entry.Elements!.DigestSum;
+        data.DeletedTtls.Note(entry.Partition, entry.Elements.Register.Deadline);
         step.Content = entry.Elements.Empty(entry.IsFlushing);
         Toggle(entry, step.Change);
     }
@@ -824,8 +816,10 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
 
     private void Mark(KeyEntry entry, in RecordState state, ReadOnlySpan<byte> suffix)
     {
-        // What a doubt hides is covered by the mark of its key.
-        if (state.IsTombstone && state is not { IsHiding: true, Cell.HasMarkers: false })
+        // What the key's cut hides is covered by the key's own mark.
+        if (state.IsHiding
+            ? state.Cell!.HasMarkers || suffix[0] == _types.Single?.Kind.Tag || state.Cut > entry.Cut
+            : state.IsTombstone)
         {
             Tombstones.Add((entry, suffix.ToArray()));
         }

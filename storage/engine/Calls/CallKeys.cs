@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Marekvs.Abstractions;
+using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
 
 namespace Marekvs.Storage.Engine;
@@ -108,10 +109,6 @@ internal sealed class CallKeys(
         {
             Hits += exists ? 1 : 0;
         }
-        else if (exists)
-        {
-            expiry.NoteAlive(entry.Attention);
-        }
 
         if (!exists)
         {
@@ -124,9 +121,8 @@ internal sealed class CallKeys(
         return new Key(call, name, entry);
     }
 
-    /// <summary>The key's entry, ready to be written: what is past its deadline is cleared first, as an observed
-    /// removal, so that an old time to live cannot attach to the new content.</summary>
-    public KeyEntry ForWrite(Key key)
+    /// <summary>The key's entry, ready to be written; see <see cref="CallExpiry.BeforeWrite"/>.</summary>
+    public KeyEntry ForWrite(Key key, RecordKind? added = null)
     {
         KeyEntry? entry = EngineCall.Find(key);
         if (entry is null)
@@ -156,13 +152,14 @@ internal sealed class CallKeys(
             absent.Entry = entry;
         }
 
-        if (entry.HasContent && (call.Moment.IsPast(entry.Deadline) || entry.IsHollow))
+        if (entry.Deadline != Cell.NoDeadline || entry.IsHollow || entry.Elements is { Register.IsEmpty: false })
         {
-            expiry.DeleteExpired(entry);
+            expiry.BeforeWrite(entry, added);
         }
-        else if (entry is { Elements.Register.IsEmpty: false, HasContent: false })
+
+        if (added is not null && !entry.HasContent)
         {
-            expiry.RemoveLeftoverDeadline(entry);
+            expiry.NoteCreated(entry);
         }
 
         return entry;
@@ -280,7 +277,6 @@ internal sealed class CallKeys(
         AbsentKey absent = TakeAbsent(key, space);
         if (!call.IsReading && !state.IsEmpty)
         {
-            expiry.NoteAlive(state.Deadline);
             absent.Replaced = state.ToCell();
             context.Mention(key.Partition, absent.Replaced, except: default);
         }

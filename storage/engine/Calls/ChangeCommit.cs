@@ -116,13 +116,19 @@ internal sealed class ChangeCommit(KeyspaceData data, CausalContext context, Not
         }
     }
 
-    /// <summary>Concludes the removal of an expired key, and notifies clients.</summary>
+    /// <summary>Concludes the end of an expired key, and notifies clients if they have counted it until now.</summary>
     /// <param name="effects">The removal.</param>
     /// <param name="entry">The key.</param>
     /// <param name="ofCall">Collects the notifications of the running call; null to send them at once.</param>
     public void ConcludeExpiry(CallEffects effects, KeyEntry entry, CallNotices? ofCall = null)
     {
+        bool wasCounted = entry.IsCounted;
         Conclude(effects, ChangeCause.Expiry);
+        if (!wasCounted)
+        {
+            return;
+        }
+
         data.ShardOf(entry.Partition).Expired++;
         CallNotices notices = ofCall ?? new CallNotices(notifications);
         notices.AddExpired(entry);
@@ -130,6 +136,15 @@ internal sealed class ChangeCommit(KeyspaceData data, CausalContext context, Not
         {
             notices.Tell(by: null, hasFlushed: false);
         }
+    }
+
+    /// <summary>The same for a key that stays, because another node may still renew it.</summary>
+    public void Retain(CallEffects effects, KeyEntry entry, CallNotices? ofCall = null)
+    {
+        entry.AnnouncedThrough = entry.Deadline;
+        effects.Touch(entry);
+        effects.Tombstones.Add((entry, Tombstones.Expired));
+        ConcludeExpiry(effects, entry, ofCall);
     }
 
     /// <summary>Notifies Redis replicas and tracking clients of a peer's flush.</summary>

@@ -104,7 +104,7 @@ internal sealed class DirectReads(EngineCall call, KeyspaceData data, ColdReader
             return cached;
         }
 
-        if (isReadOnly && reader.CopyWithoutLoading(key.Partition, name) is { Doubt: null } copy && copy.Attention > call.Now)
+        if (isReadOnly && reader.CopyWithoutLoading(key.Partition, name) is { IsRetained: false } copy && copy.Attention > call.Now)
         {
             copy.LastUsedSeconds = (uint)(call.Now / 1000);
             _loaded.Add(copy.Cost);

@@ -77,14 +77,15 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
         _deltas = new CallDeltas(context, _effects);
         _values = new ValueVerbs(_deltas, _effects);
         _paged = new PagedValueReads(data, Needs, () => Session is null || Direct!.IsActive);
-        _elements = new ElementVerbs(this, _deltas, _effects, _types, new CollectionDeletes(this, data, context, _deltas));
+        _elements = new ElementVerbs(
+            this, _deltas, _effects, _types, new CollectionDeletes(this, data, context, _deltas), new KeyRange(data, reader));
         _patches = new ValuePatches(context, _deltas, _effects, _paged, entry => _elements.Clear(entry), RewriteIfLarge);
         Ranges = new CallRanges(this, data, context, _deltas, _elements);
         _effects.AwaitSweep = Ranges.AwaitSweep;
         Notices = new CallNotices(notifications);
         BlindWrites = new CallBlindWrites(data, context, _deltas, _effects, _values, Needs, Notices);
         _leases = new CallLeases(data, context, Footprint, Needs, BlindWrites);
-        Expiry = new CallExpiry(this, data, context, _deltas, _values, _elements);
+        Expiry = new CallExpiry(this, data, context, new KeyLives(data, context, reader), _deltas, _values, _elements);
         Keys = new CallKeys(this, data, context, _leases, Expiry, random);
         Names = new CallNames(data);
         Direct = new DirectReads(this, data, reader);
@@ -180,7 +181,7 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
         {
             if (!entry.IsHidden && _presence.IsHere(entry.Partition) && StoredName.SpaceOf(entry.Name) == space)
             {
-                count += (entry.HasContent ? 1 : 0) - (entry.IsCounted ? 1 : 0);
+                count += (entry.IsClientKey ? 1 : 0) - (entry.IsCounted ? 1 : 0);
             }
         }
 
@@ -519,12 +520,12 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
         if (_types.Single is { } single)
         {
             _values.Remove(entry, single.Kind);
-            _values.RemoveHidden(entry, single.Kind);
         }
 
         // Also if it is empty here: a replica may have elements whose removal is still on its way.
         entry.Elements ??= new Collection(_types);
         VersionVector deleted = _elements.Clear(entry);
+        Expiry.NoteCreated(entry);
         _elements.ReplaceFinalRemovals(entry, Find(result)!);
         if (Needs.IsEmpty && !_data.Moves.TryAddReplicated(entry.Partition, isOfPeer: false))
         {
@@ -638,6 +639,12 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
             Ranges.CheckOpened(opened, key.Name);
         }
 
+        if (!_data.HiddenSweeps.IsEmpty && Find(opened) is { Elements.PendingCut: not null } swept &&
+            !(IsReading && _moment.IsPast(swept.Deadline)))
+        {
+            Needs.Obstacle ??= _data.HiddenSweeps.Add(swept);
+        }
+
         return opened;
     }
 
@@ -716,10 +723,10 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
     public override bool Put(
         Key key, RecordKind kind, ReadOnlySpan<byte> element, ReadOnlySpan<byte> payload, PutOptions options)
     {
-        KeyEntry entry = Keys.ForWrite(key);
+        KeyEntry entry = Keys.ForWrite(key, added: IsSingle(kind) ? null : kind);
         if (!IsSingle(kind))
         {
-            if (!kind.IsDependent && entry.IsOrphaned)
+            if (!kind.IsDependent && entry is { IsOrphaned: true, Elements.HasEndedLife: false })
             {
                 // They must not attach to the new key.
                 _elements.Clear(entry);
@@ -728,7 +735,7 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
             return _elements.Put(entry, kind, element, payload, options);
         }
 
-        if (entry.Elements is { } elements && (elements.IsVisible || entry.HasDoubtedDeadline))
+        if (entry.Elements is { IsVisible: true } or { MayHide: true })
         {
             _elements.Clear(entry);
         }
@@ -777,7 +784,7 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
     public override void Increment(Key key, RecordKind kind, ReadOnlySpan<byte> element, CounterSum amount)
     {
         Invariant.That(kind.Merge is null, "only dotted cells count");
-        KeyEntry entry = Keys.ForWrite(key);
+        KeyEntry entry = Keys.ForWrite(key, added: kind);
         if (IsSingle(kind))
         {
             _values.Increment(entry, kind, amount);
@@ -839,12 +846,12 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
     public override bool Delete(Key key)
     {
         KeyEntry? entry = Find(key);
-        if (entry is null || !entry.HasContent)
+        if (entry is null || !(entry.HasContent || entry.Value.IsHiding || entry.Elements is { MayHide: true }))
         {
             return false;
         }
 
-        bool existed = !_moment.IsPast(entry.Deadline) && !entry.IsHollow;
+        bool existed = entry.HasContent && !_moment.IsPast(entry.Deadline) && !entry.IsHollow;
         Expiry.DeleteExpired(entry);
         return existed;
     }
@@ -891,7 +898,7 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
 
     public override bool TryRename(Key source, Key destination)
     {
-        if (!IsAlone)
+        if (!IsAlone || Find(source) is { Elements.HasEndedLife: true })
         {
             return false;
         }

@@ -39,9 +39,6 @@ public sealed class ClusterKnowledge
     /// kept for so long, for there it is still alive, and may be told to live on.</summary>
     public Func<long> ClocksBehind { get; set; } = static () => 0;
 
-    /// <inheritdoc cref="ICluster.ReceivedThrough"/>
-    public Func<VersionVector, long> ReceivedThrough { get; set; } = static _ => long.MaxValue;
-
     /// <summary>Under which origins the connected nodes write, where readers of streams wait for what is on its way.
     /// </summary>
     public Func<IReadOnlyList<Origin>>? AwaitedWriters { get; set; }
@@ -105,7 +102,6 @@ public sealed class ClusterKnowledge
         IsActive = cluster.IsActive;
         StableThrough = cluster.StableThrough;
         AbsentKnowThrough = () => cluster.AbsentKnowThrough;
-        ReceivedThrough = cluster.ReceivedThrough;
         ClocksBehind = () => cluster.ClocksBehind;
         IsServing = () => cluster.Refusal is null;
         if (cluster is ICommandRouter router)

@@ -133,9 +133,8 @@ internal sealed class Presence(
         return true;
     }
 
-    /// <summary>How many keys there are, copies of others left out.</summary>
-    public long CountKeys(KeyspaceData data) =>
-        Count(data, static shard => Volatile.Read(ref shard.Keys), data.Partitions.Keys);
+    /// <summary>How many keys there are, copies of others and retained ones left out.</summary>
+    public long CountKeys(KeyspaceData data) => CountIndexed(data) - CountRetained(data, space: null);
 
     /// <summary>How many of them have a deadline.</summary>
     public long CountKeysWithDeadline(KeyspaceData data) =>
@@ -156,10 +155,11 @@ internal sealed class Presence(
     {
         if (space != 0)
         {
-            return data.Databases.CountsOf(space) is { } counts ? Count(counts) : default;
+            (long indexed, long withDeadline) = data.Databases.CountsOf(space) is { } counts ? Count(counts) : default;
+            return (Math.Max(0, indexed - CountRetained(data, space)), withDeadline);
         }
 
-        (long keys, long keysWithDeadline) = (CountKeys(data), CountKeysWithDeadline(data));
+        (long keys, long keysWithDeadline) = (CountIndexed(data) - CountRetained(data, space), CountKeysWithDeadline(data));
         foreach (SpaceCounts counts in data.Databases.Counts)
         {
             (long others, long othersWithDeadline) = Count(counts);
@@ -168,6 +168,12 @@ internal sealed class Presence(
 
         return (Math.Max(0, keys), Math.Max(0, keysWithDeadline));
     }
+
+    private long CountIndexed(KeyspaceData data) =>
+        Count(data, static shard => Volatile.Read(ref shard.Keys), data.Partitions.Keys);
+
+    private long CountRetained(KeyspaceData data, int? space) => !data.Partitions.HasRetained ? 0
+        : data.Partitions.CountRetained(space, (cluster.Leases is null ? PartitionSet.All : held.All).Members);
 
     private (long Keys, long KeysWithDeadline) Count(SpaceCounts counts) => cluster.Leases is null || held.All.IsAll
         ? counts.All

@@ -48,8 +48,8 @@ internal enum ReplicationFault
     /// <summary>Reset counters of nodes that were given up are forgotten like others.</summary>
     DropRetired = 1 << 13,
 
-    /// <summary>Nobody says what time it was where stamps were ahead of it.</summary>
-    ForgetMoment = 1 << 14,
+    /// <summary>Writes to a collection do not carry its TTL.</summary>
+    ForgetCarry = 1 << 14,
 
     /// <summary>What a script wrote before one of its commands failed is not told to anybody.</summary>
     WithholdFailed = 1 << 15,

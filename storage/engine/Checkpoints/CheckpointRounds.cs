@@ -10,7 +10,6 @@ namespace Marekvs.Storage.Engine;
 /// <param name="pace">How often.</param>
 /// <param name="time">The clock.</param>
 /// <param name="state">What the node says of itself.</param>
-/// <param name="tombstones">What records hold that no reader sees.</param>
 /// <param name="waits">Writes that wait for a checkpoint.</param>
 /// <param name="retainedFrom">From where on peers need the journal.</param>
 internal sealed class CheckpointRounds(
@@ -20,7 +19,6 @@ internal sealed class CheckpointRounds(
     CheckpointPace pace,
     TimeProvider time,
     NodeState state,
-    Tombstones tombstones,
     MemoryWaits waits,
     Func<long> retainedFrom) : IDisposable
 {
@@ -63,7 +61,7 @@ internal sealed class CheckpointRounds(
     /// and RocksDB checks for space every five.</summary>
     private static readonly TimeSpan ResumeWithin = TimeSpan.FromSeconds(10);
 
-    private readonly Checkpointer _checkpointer = new(data, journal, store, state, new CallEffects(data, tombstones));
+    private readonly Checkpointer _checkpointer = new(data, journal, store, state);
     private readonly SemaphoreSlim _gate = new(1, 1);
     private readonly CancellationTokenSource _giveUp = new();
     private readonly TaskCompletionSource _storeFailed = new(TaskCreationOptions.RunContinuationsAsynchronously);

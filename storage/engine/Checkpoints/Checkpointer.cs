@@ -30,7 +30,6 @@ internal sealed class Checkpointer
     private readonly JournalLog _journal;
     private readonly IStore _store;
     private readonly NodeState _state;
-    private readonly CallEffects _effects;
     private readonly WriteBatch _batch = new();
     private readonly KeyRows _rows;
     private readonly CollectionWriter _collections;
@@ -46,9 +45,9 @@ internal sealed class Checkpointer
     // The memory of the largest recent batch.
     private long _peakBatchBytes;
 
-    public Checkpointer(KeyspaceData data, JournalLog journal, IStore store, NodeState state, CallEffects effects)
+    public Checkpointer(KeyspaceData data, JournalLog journal, IStore store, NodeState state)
     {
-        (_data, _journal, _store, _state, _effects) = (data, journal, store, state, effects);
+        (_data, _journal, _store, _state) = (data, journal, store, state);
         _rows = new KeyRows(data.Types, data.PagesEagerly ? 0 : data.ResidentElementsMax, _batch);
         _blocks = new BlockWriter(_rows);
         _collections = new CollectionWriter(data, _rows);
@@ -197,14 +196,7 @@ internal sealed class Checkpointer
 
         foreach (KeyEntry entry in _dirty)
         {
-            if (entry is { Doubt: not null, Elements: not null })
-            {
-                TakeDoubted(shard, entry);
-            }
-            else
-            {
-                Take(shard, entry);
-            }
+            Take(shard, entry);
         }
 
         _dirty.Clear();
@@ -222,15 +214,13 @@ internal sealed class Checkpointer
 
     private void BeginPurge() => _data.Purge.Begin(_batch);
 
-    private void TakeDoubted(Shard shard, KeyEntry entry) => HiddenElements.Show(entry, _effects, () => Take(shard, entry));
-
     private void Take(Shard shard, KeyEntry entry)
     {
         var taken = new Taken
         {
             Shard = shard,
             Entry = entry,
-            Attention = entry.HasContent ? entry.Attention : Cell.NoDeadline,
+            Attention = entry.IndexedAttention,
             IsNew = entry.IsUnwritten,
         };
         entry.IsUnwritten = false;
@@ -258,7 +248,6 @@ internal sealed class Checkpointer
     {
         _firstDeadline = Math.Min(_firstDeadline, StoredDeadlines.FirstIn(_batch));
         _data.Objects.Write(_batch);
-        _data.LateDeadlines.Write(_batch);
         _data.Subscriptions?.SaveNodeRows(_batch);
         long bytes = _batch.ByteCount + ((long)_batch.Count * RowOverheadBytes);
         _peakBatchBytes = Math.Max(bytes, _peakBatchBytes - (_peakBatchBytes / 16));

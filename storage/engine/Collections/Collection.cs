@@ -55,6 +55,7 @@ internal sealed class Collection(KeyTypeCatalog types, ElementTree? tree = null)
     // The digest lacks the elements of this bundle until somebody asks for it.
     private UnsummedBundle? _unsummed;
     private ulong _digestSum;
+    private Stamp _oldest;
 
     /// <summary>Gets the suffix of each element that is about to be written or removed.</summary>
     public event Action<ReadOnlySpan<byte>>? Writing;
@@ -128,6 +129,39 @@ internal sealed class Collection(KeyTypeCatalog types, ElementTree? tree = null)
     /// <summary>Some element counts, or once did: a clear vector cannot say what a sum was, so a delete has to.
     /// </summary>
     public bool HasCounters { get; private set; }
+
+    /// <summary>Some element is hidden, or was since the last purge.</summary>
+    public bool MayHide { get; set; }
+
+    /// <summary>Whether elements of an ended life of the key are hidden, or are about to be.</summary>
+    public bool HasEndedLife => PendingCut is not null || Register.IsHiding;
+
+    /// <summary>The cut that <see cref="HiddenSweeper"/> is applying to the elements; calls wait meanwhile.</summary>
+    public Stamp? PendingCut { get; set; }
+
+    /// <summary>Hidden elements are purged once the connected nodes have passed this time: unix milliseconds.</summary>
+    public long PurgeDue { get; set; }
+
+    /// <summary>No element of its current life is older. It is computed once.</summary>
+    public Stamp Oldest
+    {
+        get
+        {
+            if (_oldest == Stamp.Zero && !IsPaged && IsVisible)
+            {
+                _oldest = Stamp.Latest;
+                for (ElementTree.Position at = Tree.First(); at.IsValid; at = at.Next())
+                {
+                    _oldest = !at.IsVisible || types.IsDerived(at.Tag) ? _oldest
+                        : Stamp.Min(_oldest, at.IsPacked ? at.ReadHead(out _).FirstDot.Stamp : at.State.Life.Since);
+                }
+            }
+
+            return _oldest == Stamp.Latest ? Stamp.Zero : _oldest;
+        }
+
+        set => _oldest = value;
+    }
 
     /// <summary>XOR of the digest contributions of all records, so that emptying takes one step however large.
     /// </summary>
@@ -214,10 +248,10 @@ internal sealed class Collection(KeyTypeCatalog types, ElementTree? tree = null)
 
     public bool IsBlank => !IsPaged && Tree.Count == 0 && Register.IsEmpty;
 
-    /// <summary>Whether a bundle and at most a plain deadline are all there is to say of it.</summary>
+    /// <summary>Whether a bundle and at most a deadline are all there is to say of it.</summary>
     public bool IsSimple =>
         !IsPaged && ObjectId == 0 && !HasMoved && Tree.CanEncode && !HasRuns && !IsPurgePending && NextDeadline == Cell.NoDeadline &&
-        (Register.IsEmpty || Register.IsDeadline);
+        (Register.IsEmpty || Register.Deadline != Cell.NoDeadline);
 
     public ref readonly ElementCounts Counts => ref _visible;
 
@@ -230,6 +264,8 @@ internal sealed class Collection(KeyTypeCatalog types, ElementTree? tree = null)
             _pagedBytes = row.PayloadBytes,
             DigestSum = row.DigestSum,
             HasCounters = row.HasCounters,
+            MayHide = row.MayHide,
+            Oldest = row.Oldest,
             NextDeadline = row.NextDeadline,
         };
         foreach ((byte tag, long count) in row.Counts)
@@ -440,7 +476,8 @@ internal sealed class Collection(KeyTypeCatalog types, ElementTree? tree = null)
     }
 
     /// <summary>Takes back all that was added to a resident collection without elements.</summary>
-    public void RemoveAll() => (Tree, _visible, NextDeadline) = (new ElementTree(), default, Cell.NoDeadline);
+    public void RemoveAll() =>
+        (Tree, _visible, NextDeadline, _oldest) = (new ElementTree(), default, Cell.NoDeadline, Stamp.Zero);
 
     /// <summary>Puts in what the store has; in a paged collection that may be nothing, for which an empty record
     /// stands.</summary>
@@ -449,7 +486,7 @@ internal sealed class Collection(KeyTypeCatalog types, ElementTree? tree = null)
     {
         ElementTree.Position at = Tree.Add(
             Tree.Find(suffix), suffix, state, ElementMarks.Used | (state.IsEmpty ? ElementMarks.None : ElementMarks.Stored), isQueued);
-        NoteCounters(state);
+        NoteFlags(state);
         if (state.IsVisible && !IsPaged)
         {
             _visible.Add(suffix[0], 1);
@@ -485,7 +522,9 @@ internal sealed class Collection(KeyTypeCatalog types, ElementTree? tree = null)
             IsPurgePending,
             NextDeadline,
             _runs,
-            DamagedBundle);
+            DamagedBundle,
+            (MayHide, PendingCut, _oldest));
+        (MayHide, PendingCut, _oldest) = (false, null, Stamp.Zero);
         (_removed, DamagedBundle) = (null, null);
         if (areFew && (!IsBundled || isFlushing))
         {
@@ -535,6 +574,7 @@ internal sealed class Collection(KeyTypeCatalog types, ElementTree? tree = null)
         _runs = before.Runs;
         (DigestSum, DigestSeed, Restamp) = (before.DigestSum, before.DigestSeed, before.Restamp);
         HasCounters = before.HasCounters;
+        (MayHide, PendingCut, _oldest) = before.Lives;
         Register = before.Register;
         IsPurgePending = before.IsPurgePending;
         NextDeadline = before.NextDeadline;
@@ -574,7 +614,7 @@ internal sealed class Collection(KeyTypeCatalog types, ElementTree? tree = null)
                 at.Marks &= ~ElementMarks.Used;
                 leads |= isSaved;
             }
-            else if (isSaved && (isUrgent || !isScanned || !isWritten) && !at.IsHiding &&
+            else if (isSaved && (isUrgent || !isScanned || !isWritten)  &&
                 at.Suffix is var suffix && _pins?.Has(suffix) != true)
             {
                 hasDroppedWritten |= isWritten;
@@ -697,7 +737,7 @@ internal sealed class Collection(KeyTypeCatalog types, ElementTree? tree = null)
         ElementMarks stored = isStored ? ElementMarks.Stored : ElementMarks.None;
         Tree.Add(missed, suffix, state, stored | ElementMarks.Dirty | ElementMarks.Written | ElementMarks.Used, isQueued);
         _dirtyRows++;
-        NoteCounters(state);
+        NoteFlags(state);
         AddToFilter(suffix);
         if (state.IsVisible)
         {
@@ -710,7 +750,7 @@ internal sealed class Collection(KeyTypeCatalog types, ElementTree? tree = null)
 
     private void Replace(ReadOnlySpan<byte> suffix, ElementTree.Position at, in RecordState state)
     {
-        NoteCounters(state);
+        NoteFlags(state);
         int change = (state.IsVisible ? 1 : 0) - (at.IsVisible ? 1 : 0);
         bool isStored = (at.Marks & ElementMarks.Stored) != 0;
         _dirtyRows += (isStored || !state.IsEmpty ? 1 : 0) - (at.Has(ElementMarks.Dirty) ? 1 : 0);
@@ -763,7 +803,11 @@ internal sealed class Collection(KeyTypeCatalog types, ElementTree? tree = null)
         }
     }
 
-    private void NoteCounters(in RecordState state) => HasCounters |= state.IsCounter || state.Cell is { Slots.Count: > 0 };
+    private void NoteFlags(in RecordState state)
+    {
+        HasCounters |= state.IsCounter || state.Cell is { Slots.Count: > 0 };
+        MayHide |= state.Cell is { HiddenThrough.Value: > 0 };
+    }
 
     private void Count(ReadOnlySpan<byte> suffix, int change)
     {
@@ -813,6 +857,7 @@ internal sealed class Collection(KeyTypeCatalog types, ElementTree? tree = null)
             return;
         }
 
+        _oldest = Oldest;
         (IsPaged, _pagedBytes) = (true, 0);
         Tree.Unpack();
         Runs.Divide(Tree, rules);
@@ -897,7 +942,8 @@ internal sealed record CollectionContent(
     bool IsPurgePending,
     long NextDeadline,
     CollectionRuns? Runs,
-    byte[]? DamagedBundle);
+    byte[]? DamagedBundle,
+    (bool MayHide, Stamp? PendingCut, Stamp Oldest) Lives);
 
 /// <summary>Compares suffixes as bytes.</summary>
 internal sealed class SuffixComparer : IEqualityComparer<byte[]>

@@ -61,6 +61,6 @@ internal sealed class CollectionPromotion(KeyspaceData data, ElementReader reade
     }
 
     private bool MayPromote(KeyEntry entry, Collection elements) =>
-        entry is { IsDropped: false, IsFlushing: false, Doubt: null } && entry.Elements == elements && data.IsMedium(elements) &&
+        entry is { IsDropped: false, IsFlushing: false } && entry.Elements == elements && data.IsMedium(elements) &&
         elements.PayloadBytes <= data.Memory.WorkingBytes && elements.Hidden is null && data.RangeSweeps.Find(entry.Name) is null;
 }

@@ -58,9 +58,6 @@ internal sealed partial class ElementTree
         /// <summary>Whether it only says that there is no such element.</summary>
         public bool IsEmpty => !IsVisible && Unpacked.IsEmpty;
 
-        /// <summary>See <see cref="RecordState.IsHiding"/>.</summary>
-        public bool IsHiding => !IsPacked && Unpacked.IsHiding;
-
         /// <summary>What else is known of the element. Setting it tells nobody that the element has changed, and is not possible for an
         /// unchanged row of a bundle.</summary>
         public ElementMarks Marks

@@ -9,7 +9,9 @@ namespace Marekvs.Storage.Engine;
 /// What a call does to the elements of a key. Of a paged collection an element may be in the store alone: it is noted
 /// as missing and treated as absent, for the call will be taken back and run again.
 /// </summary>
-internal sealed class ElementVerbs(EngineCall call, CallDeltas deltas, CallEffects effects, KeyTypeCatalog types, CollectionDeletes deletes)
+internal sealed class ElementVerbs(
+    EngineCall call, CallDeltas deltas, CallEffects effects, KeyTypeCatalog types, CollectionDeletes deletes,
+    KeyRange ranges)
 {
     /// <summary>Draws of elements past their deadline until those within theirs are looked for.</summary>
     private const int DrawsMax = 32;
@@ -86,7 +88,7 @@ internal sealed class ElementVerbs(EngineCall call, CallDeltas deltas, CallEffec
             return false;
         }
 
-        RecordState old = GetForWrite(entry, kind, element, suffix, ref at);
+        RecordState old = GetForWrite(entry, kind, element, suffix, ref at, isReplaced: true);
         long deadline = old.DeadlineAfter(options);
         if (options.IfChanged && entry.Elements?.Hidden is null && deltas.IsUnchanged(entry, kind, old, payload, deadline))
         {
@@ -116,7 +118,7 @@ internal sealed class ElementVerbs(EngineCall call, CallDeltas deltas, CallEffec
     {
         ReadOnlySpan<byte> suffix = Suffix(kind, element);
         ElementTree.Position at = Find(entry, suffix);
-        RecordState old = GetForWrite(entry, kind, element, suffix, ref at);
+        RecordState old = GetForWrite(entry, kind, element, suffix, ref at, isReplaced: false);
         deltas.RenewStamp(old);
         RecordState counted = deltas.Increment(entry, kind, element, old, amount);
         bool isOverwritten = old.IsCounter && counted.IsCounter && at.IsPacked && kind.Index is null &&
@@ -187,26 +189,6 @@ internal sealed class ElementVerbs(EngineCall call, CallDeltas deltas, CallEffec
         return true;
     }
 
-    /// <summary>Removes elements that are there and not shown.</summary>
-    public void RemoveHidden(KeyEntry entry)
-    {
-        var hidden = new List<StoredElement>();
-        for (ElementTree.Position at = entry.Elements!.Tree.First(); at.IsValid; at = at.Next())
-        {
-            if (at.IsHiding)
-            {
-                hidden.Add(new StoredElement(at.Suffix, at.State));
-            }
-        }
-
-        foreach ((byte[] suffix, RecordState state) in hidden)
-        {
-            RecordKind kind = types.KindOf(suffix[0])!;
-            effects.SetElement(
-                entry, suffix, deltas.RemoveHidden(entry, kind, ElementSuffix.NameIn(kind, suffix), state));
-        }
-    }
-
     public void Expire(KeyEntry entry, long deadline) => effects.SetRegister(
         entry, deltas.Expire(entry, StorageKeys.RegisterTag, default, entry.Elements!.Register, deadline));
 
@@ -224,10 +206,10 @@ internal sealed class ElementVerbs(EngineCall call, CallDeltas deltas, CallEffec
         return true;
     }
 
-    /// <summary>Deletes the collection.</summary>
+    /// <summary>Deletes the collection, with the hidden elements that cursors skip.</summary>
     /// <returns>The vector of the delete.</returns>
-    public VersionVector Clear(KeyEntry entry, bool isTrim = false) =>
-        deletes.Delete(entry, entry.IsDamaged ? [] : ElementsOf(entry), isTrim);
+    public VersionVector Clear(KeyEntry entry, bool isTrim = false) => deletes.Delete(
+        entry, entry.IsDamaged ? [] : entry.Elements!.MayHide ? ranges.ElementsOf(entry) : ElementsOf(entry), isTrim);
 
     /// <summary>Resets counter slots that a delete has seen, whatever the element holds by now.</summary>
     public void Reset(KeyEntry entry, RecordKind kind, ReadOnlySpan<byte> element, IEnumerable<CounterSlot> slots)
@@ -254,7 +236,8 @@ internal sealed class ElementVerbs(EngineCall call, CallDeltas deltas, CallEffec
     /// <summary>See <see cref="CollectionDeletes.ClearBeyond"/>.</summary>
     public void ClearBeyond(KeyEntry entry, VersionVector beyond) => deletes.ClearBeyond(entry, beyond);
 
-    /// <summary>Removes elements whose own deadline has passed, the key with the last of them.</summary>
+    /// <summary>Removes elements whose own deadline has passed, the key with the last of them. Those that an absent
+    /// member may renew are hidden instead.</summary>
     /// <returns>The tag of one that was removed, 0 when none was.</returns>
     public byte ReapDue(KeyEntry entry, long now, int atMost)
     {
@@ -274,8 +257,16 @@ internal sealed class ElementVerbs(EngineCall call, CallDeltas deltas, CallEffec
                 at.IsVisible && at.State.Deadline == StorageKeys.DeadlineIn(derived),
                 "the list of deadlines agrees with the elements");
             tag = suffix[0];
-            if (!effects.VanishElement(entry, suffix))
+            RecordState state = at.State;
+            effects.SetElement(entry, suffix, call.Expiry.MayPurge(entry, state) ? state.Tombstones : state.Hiding(state.Life.End));
+            if (!elements.IsVisible)
             {
+                // A peer that still has the elements would apply the key's TTL to the next ones, unless a write removes it.
+                if (!elements.MayHide && !elements.HasEndedLife && (call.IsAlone || elements.Register.Deadline == Cell.NoDeadline))
+                {
+                    effects.EmptyElements(entry);
+                }
+
                 return tag;
             }
         }
@@ -525,10 +516,10 @@ internal sealed class ElementVerbs(EngineCall call, CallDeltas deltas, CallEffec
         effects.AddElement(entry, suffix, deltas.Plain(payload.ToArray(), deadline));
     }
 
-    /// <summary>The key goes with its last element, and its time to live with it.</summary>
+    /// <summary>The key goes with its last element, and its time to live with it, unless that hides an ended life.</summary>
     private void ClearIfEmptied(KeyEntry entry)
     {
-        if (!entry.Elements!.HasContent && !entry.Elements.Register.IsEmpty)
+        if (entry.Elements is { HasContent: false, Register.IsEmpty: false, HasEndedLife: false })
         {
             Clear(entry);
         }
@@ -575,14 +566,15 @@ internal sealed class ElementVerbs(EngineCall call, CallDeltas deltas, CallEffec
         return at.IsValid ? at.State : default;
     }
 
-    /// <summary>The element's record before a write. Of one past its own deadline what is seen goes first, so that an
+    /// <summary>The element's record before a write. One past its own deadline is removed or hidden first, so that an
     /// old value or time to live cannot attach to the new one.</summary>
     private RecordState GetForWrite(
         KeyEntry entry,
         RecordKind kind,
         ReadOnlySpan<byte> element,
         ReadOnlySpan<byte> suffix,
-        ref ElementTree.Position at)
+        ref ElementTree.Position at,
+        bool isReplaced)
     {
         RecordState old = at.IsValid ? at.State : default;
         if (!old.IsVisible || call.IsSeen(old))
@@ -590,7 +582,9 @@ internal sealed class ElementVerbs(EngineCall call, CallDeltas deltas, CallEffec
             return old;
         }
 
-        RecordState removed = deltas.Remove(entry, kind, element, old);
+        RecordState removed = isReplaced || call.Expiry.MayPurge(entry, old)
+            ? deltas.Remove(entry, kind, element, old)
+            : old.Hiding(old.Life.End);
         effects.SetElement(entry, suffix, at, old, removed);
         at = entry.Elements!.Tree.Find(suffix);
         return removed;

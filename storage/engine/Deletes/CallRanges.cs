@@ -152,7 +152,7 @@ internal sealed class CallRanges(EngineCall call, KeyspaceData data, CausalConte
         long bytesMax = LargeKeyLimits.BytesInOneStep(call.WorkingBytes);
         long threshold = Math.Min(data.RangeSweeps.Threshold, 2 + (bytesMax / (elements.AverageBytes + LargeKeyLimits.RecordCost)));
         bool isPossible = elements.CountOf(order.Tag) >= threshold && call.Ticket is { AvoidsRangeTombstones: false } &&
-            entry.Doubt is null && (!elements.HasCounters || call.IsAlone) &&
+            !elements.HasEndedLife && (!elements.HasCounters || call.IsAlone) &&
             (data.Types.TypeOf(order.Tag)!.ElementsExpired is null || elements.CountOf(StorageKeys.ElementDeadlineTag) == 0) &&
             context.Presence.IsHeld(entry.Partition) && deltas.IsTidy(entry);
         return isPossible ? threshold : null;

@@ -36,6 +36,12 @@ internal sealed class CollectionDeletes(EngineCall call, KeyspaceData data, Caus
         bool namesEarly = !isTidy && !retires &&
             (isHeld ? LargeKeyLimits.CostOf(elements) <= call.WorkingBytes : elements.Counts.Total <= data.NamedRemovalsMax);
         VersionVector? newest = isTidy || namesEarly ? null : FindNewest(elements, all);
+        foreach (CellDeadline replaced in (elements.Register.Cell?.Deadlines ?? []).Where(static entry => !entry.IsLive))
+        {
+            // If its elements have yet to arrive, they would have no TTL.
+            (newest ??= new VersionVector()).Raise(replaced.Origin, replaced.Stamp);
+        }
+
         bool sparesAnchors = isTrim || context.Cluster.IsAlone || entry.IsHidden;
         Stamp anchorsSince = sparesAnchors ? Stamp.Zero : Anchors.OldestIn(data.Types, elements);
         if (needsResets && !retires && isTidy && elements is { IsPaged: false, Tree.IsPacked: true })
@@ -89,7 +95,7 @@ internal sealed class CollectionDeletes(EngineCall call, KeyspaceData data, Caus
         var newest = new VersionVector();
         foreach (RecordState record in all.Select(static element => element.State).Append(elements.Register))
         {
-            IEnumerable<Dot> increments = record.HasCounter
+            IEnumerable<Dot> increments = record.HoldsCounter
                 ? record.ToCell().Slots.Where(static slot => slot.IsPresent).Select(static slot => new Dot(slot.Updated, slot.Origin))
                 : [];
             foreach (Dot dot in record.LiveDots().Concat(increments))
@@ -149,7 +155,7 @@ internal sealed class CollectionDeletes(EngineCall call, KeyspaceData data, Caus
     private void RemoveByName(KeyEntry entry, IEnumerable<StoredElement> all, bool onlyCounters)
     {
         List<StoredElement> named = [];
-        foreach (StoredElement element in all.Where(one => one.State.HasCounter || (!onlyCounters && deltas.IsBeyondVector(entry, one.State))))
+        foreach (StoredElement element in all.Where(one => one.State.HoldsCounter || (!onlyCounters && deltas.IsBeyondVector(entry, one.State))))
         {
             named.Add(element);
             Effects.Limit.Check(named.Count, bytes: 0);

@@ -66,7 +66,7 @@ internal sealed class GarbageSweeper(KeyspaceData data, CausalContext context, C
     {
         lock (data.ShardOf(entry.Partition).Lock)
         {
-            return entry is not { IsDropped: false, Doubt: null, Elements.HasDependents: true } || !MayHaveGarbage(entry.Elements) ? null
+            return entry is not { IsDropped: false, Elements: { HasDependents: true, HasEndedLife: false } } || !MayHaveGarbage(entry.Elements) ? null
                 : isAnyNodeAway || data.RangeSweeps.Find(entry.Name) is not null ? 0
                 : context.ReapedThroughOf(entry);
         }

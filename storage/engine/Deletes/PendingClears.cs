@@ -116,7 +116,7 @@ internal sealed class PendingClears
             return false;
         }
 
-        int before = cell.Dots.Count + cell.Slots.Count + cell.Deadlines.Count;
+        int before = cell.Size;
         lock (_lock)
         {
             foreach (PendingClear clear in Of(JournalEntry.EveryPartition).All)
@@ -136,7 +136,7 @@ internal sealed class PendingClears
             }
         }
 
-        return cell.Dots.Count + cell.Slots.Count + cell.Deadlines.Count != before;
+        return cell.Size != before;
     }
 
     /// <summary>Whether a delete of a key, or of everything, removes its elements with an anchor.</summary>

@@ -54,7 +54,7 @@ internal sealed class RangeJoins(KeyspaceData data, CausalContext context)
     /// <summary>Starts a sweep. Its range is hidden if the collection has the digest for which its remaining elements are known.</summary>
     private void Start(RangeSweep sweep, KeyEntry entry, ulong digest)
     {
-        if (entry is { Elements: { } elements, Doubt: null } && elements.DigestSum == digest && HiddenRanges.TryAdd(elements, sweep) &&
+        if (entry is { Elements: { HasEndedLife: false } elements } && elements.DigestSum == digest && HiddenRanges.TryAdd(elements, sweep) &&
             elements.Hidden!.AreAllOf(elements, data.Types))
         {
             elements.Hidden = null;

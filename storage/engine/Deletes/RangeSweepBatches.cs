@@ -126,7 +126,7 @@ internal sealed class RangeSweepBatches(KeyspaceData data, ColdReader reader, Ch
         {
             sweep.Rest = (next, to);
         }
-        else if (isByIndex && hidden is null && ((elements.HasCounters && !sweep.Tombstone.WithCounters) || entry.Doubt is not null))
+        else if (isByIndex && hidden is null && ((elements.HasCounters && !sweep.Tombstone.WithCounters) || elements.HasEndedLife))
         {
             // A concurrent increment moves an element in the index, and a doubted deadline takes it out.
             sweep.VisitAll();

@@ -113,7 +113,7 @@ internal sealed class RangeTombstone(byte[] from, byte[] to, VersionVector vecto
     public bool TryRemove(RecordKind kind, ReadOnlySpan<byte> suffix, in RecordState state, out RecordState left)
     {
         left = default;
-        RecordState covered = CoveredPartOf(state.Hiding(null));
+        RecordState covered = CoveredPartOf(state.Unhidden());
         if (!covered.IsVisible || !Contains(kind, ElementSuffix.NameIn(kind, suffix), covered.ToValue()))
         {
             return false;

@@ -11,7 +11,7 @@ internal sealed class SweepSurvivors(KeyspaceData data, EngineCall call)
 
     /// <summary>Whether they are few, and all else that an emptied collection would lose is in the tombstone table.</summary>
     public bool AreFew(KeyEntry entry, HiddenRanges hidden) =>
-        entry is { Doubt: null, Elements: { IsPaged: true, Restamp: null } elements } &&
+        entry is { Elements: { IsPaged: true, HasEndedLife: false, Restamp: null } elements } &&
         elements.Counts.Total - hidden.Records <= data.RangeSweeps.Threshold && hidden.Records >= (long)HiddenMin * data.RangeSweeps.Threshold &&
         !data.StoredTombstones.MayHaveInRecords(entry.Hash) && !StoredKindsOf(elements).Contains(null) &&
         !Array.Exists(hidden.Sweeps, static sweep => sweep.NeedsCheckpoint || sweep.LeavesTooMuch);

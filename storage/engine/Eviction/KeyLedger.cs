@@ -69,7 +69,7 @@ internal sealed class KeyLedger(UsageMarks marks, GrowthAllowance allowance, Key
     /// <summary>Enters a key that the census or a bulk load has found, unless it is known.</summary>
     public void Enter(KeyEntry entry, long idleMilliseconds, bool isFromStore = false)
     {
-        if (entry.HasContent && RowOf(entry).IsEmpty)
+        if (entry.IsClientKey && RowOf(entry).IsEmpty)
         {
             TableOf(entry).Put(NewRow(entry, Marks.First(entry.Deadline, idleMilliseconds), isFromStore));
         }
@@ -135,7 +135,7 @@ internal sealed class KeyLedger(UsageMarks marks, GrowthAllowance allowance, Key
     /// <summary>The size of a collection in memory depends on how it was written.</summary>
     private LedgerRow NewRow(KeyEntry entry, uint mark, bool isFromStore) => new(
         entry.Hash, KeySizes.Of(types, entry, isFromStore), entry.Deadline != Cell.NoDeadline, mark,
-        isEstimate: !isFromStore && (entry.Elements is not null || entry.Doubt is not null));
+        isEstimate: !isFromStore && entry.Elements is not null);
 }
 
 /// <summary>A place in the order of the census: by space, then by hash.</summary>

@@ -3,26 +3,34 @@ using Marekvs.Abstractions.Records;
 
 namespace Marekvs.Storage.Engine;
 
-/// <summary>How keys end within a call: deadlines that it sets, what it finds past them, and deletes.</summary>
+/// <summary>How keys end within a call: deadlines that it sets or carries, what it finds past them, and deletes.</summary>
 internal sealed class CallExpiry(
-    EngineCall call, KeyspaceData data, CausalContext context, CallDeltas deltas, ValueVerbs values, ElementVerbs elements)
+    EngineCall call, KeyspaceData data, CausalContext context, KeyLives lives, CallDeltas deltas, ValueVerbs values,
+    ElementVerbs elements)
 {
-    private long _nextDeadline;
+    // The keys that had a TTL when the call added to them, and the new ones that may have had one.
+    private readonly List<(KeyEntry Entry, bool IsNew)> _written = [];
 
     /// <summary>Another call begins.</summary>
-    public void Begin() => _nextDeadline = Cell.NoDeadline;
-
-    /// <summary>A call that writes has seen something alive that ends at a deadline; see <see cref="TellMoment"/>.</summary>
-    public void NoteAlive(long deadline) => _nextDeadline = Math.Min(_nextDeadline, deadline);
+    public void Begin()
+    {
+        if (_written.Count > 0)
+        {
+            _written.Clear();
+        }
+    }
 
     /// <summary>See <see cref="KeyEntry.IsAllDue"/>, which cannot tell of a paged collection.</summary>
     public bool IsAllDue(KeyEntry entry) => entry is { Elements.IsPaged: true, Value.IsVisible: false }
         ? elements.IsPagedAllDue(entry, call.Moment)
         : entry.IsAllDue(call.Moment);
 
-    /// <summary>Removes elements whose own deadline has passed, oldest first, and the key with the last. One that
-    /// another node may have prolonged unheard is only hidden: what is applied and not there counts as removed,
-    /// everywhere. Of a paged collection what has to be read first is noted as missing.</summary>
+    /// <summary>Whether an expired record may be purged.</summary>
+    public bool MayPurge(KeyEntry entry, in RecordState state) =>
+        context.Cluster.IsAlone || context.PurgeRule.MayPurge(entry, state.Oldest, state.Deadline);
+
+    /// <summary>Removes the elements whose own deadline the connected nodes have passed, oldest first, and the key with
+    /// the last. Of a paged collection what has to be read first is noted as missing.</summary>
     public void ReapElements(KeyEntry entry, int atMost)
     {
         long through = Math.Min(call.Moment.Passed, context.ReapedThroughOf(entry));
@@ -39,49 +47,88 @@ internal sealed class CallExpiry(
         }
     }
 
-    /// <summary>
-    /// Lets nobody take for expired what the call saw alive. Stamps may be ahead of the clock that deadlines go by,
-    /// since they are later than all that peers have sent: then what is written here looks as if it came after a
-    /// deadline that has yet to pass. The entry says what time it was, and the deadline is given again, later than what
-    /// was written.
-    /// </summary>
-    public void TellMoment()
+    /// <summary>Prepares a key for a write.</summary>
+    /// <param name="entry">The key.</param>
+    /// <param name="added">The kind of record that the write adds to; null if it replaces the key. Only the latter
+    /// deletes expired content that another node may have renewed.</param>
+    public void BeforeWrite(KeyEntry entry, RecordKind? added)
     {
-        if (call.IsOfMaster || call.Dot.Stamp.UnixMilliseconds > call.Now)
+        if (entry.HasContent && call.Moment.IsPast(entry.Deadline))
         {
-            // The deadlines that the call gives may lie before its timestamp too.
-            foreach (KeyEntry entry in call.Effects.Touched)
+            if (added is null || context.Cluster.IsAlone || context.PurgeRule.MayPurge(entry))
             {
-                _nextDeadline = Math.Min(_nextDeadline, entry.Attention);
+                DeleteExpired(entry);
+            }
+            else
+            {
+                EndLife(entry);
             }
         }
+        else if (entry.HasContent && entry.IsHollow &&
+            (added is null || context.Cluster.IsAlone || data.Types.TypeOf(added.Tag) != data.Types.TypeOf(entry)))
+        {
+            DeleteExpired(entry);
+        }
 
-        if (_nextDeadline > call.Dot.Stamp.UnixMilliseconds || call.Effects.Touched.Count == 0 ||
-            context.Faults.HasFlag(ReplicationFault.ForgetMoment))
+        if (entry.Elements is { Register.IsEmpty: false } && (entry.IsHollow || !entry.HasContent))
+        {
+            BeginLife(entry);
+        }
+
+        entry.IsHollow = false;
+        if (added is not null && entry.Deadline != Cell.NoDeadline && _written.LastOrDefault() != (entry, false))
+        {
+            _written.Add((entry, false));
+        }
+    }
+
+    /// <summary>Notes that the call may create a collection. Its name may have had a TTL, which a node that has not seen
+    /// the delete still carries.</summary>
+    public void NoteCreated(KeyEntry entry)
+    {
+        if (data.DeletedTtls.Find(entry.Partition, call.Now) is not { } deletedAt || entry.IsHidden)
         {
             return;
         }
 
-        foreach (KeyEntry entry in call.Effects.Touched.ToArray())
+        if (context.Cluster.IsAlone || deletedAt <= context.PurgeRule.FlushesThrough)
         {
-            if (entry.HasContent && !call.Moment.IsPast(entry.Deadline) && entry.Deadline <= call.Dot.Stamp.UnixMilliseconds)
+            data.DeletedTtls.Forget(entry.Partition);
+        }
+        else
+        {
+            _written.Add((entry, true));
+        }
+    }
+
+    /// <summary>Completes the call's journal entry, so that no content arrives without its TTL.</summary>
+    public void CarryDeadlines()
+    {
+        foreach ((KeyEntry entry, bool isNew) in _written)
+        {
+            if (!entry.IsTouched || context.Faults.HasFlag(ReplicationFault.ForgetCarry))
             {
-                deltas.Renew();
-                SetDeadline(entry, entry.Deadline);
+                continue;
+            }
+
+            if (entry.Value.IsVisible)
+            {
+                values.Carry(entry, data.Types.Single!.Kind);
+            }
+            else if (!isNew && entry is { HasContent: true, Deadline: not Cell.NoDeadline })
+            {
+                call.Effects.SetRegister(entry, deltas.Carry(entry, StorageKeys.RegisterTag, entry.Elements!.Register));
+            }
+            else if (isNew && entry.Elements is { Register.Life.Since.Value: ulong.MaxValue } &&
+                (entry.HasContent || call.Publication?.IsPermanent(entry) == true))
+            {
+                call.Effects.SetRegister(entry, deltas.BeginLife(entry, isMarked: true));
             }
         }
-
-        deltas.TellMoment(call.Effects.Touched[0], call.Moment.Passed);
     }
 
     public void SetDeadline(KeyEntry entry, long deadline)
     {
-        if (entry.HasDoubtedDeadline)
-        {
-            // What ended and is hidden would live on with what is seen.
-            RemoveHidden(entry);
-        }
-
         if (entry.Value.IsVisible)
         {
             values.Expire(entry, data.Types.Single!.Kind, deadline);
@@ -96,41 +143,33 @@ internal sealed class CallExpiry(
     /// <summary>Deletes the content of a key, and tells of what had expired.</summary>
     public void DeleteExpired(KeyEntry entry)
     {
-        bool isExpired = call.Moment.IsPast(entry.Deadline);
+        bool isExpired = entry.HasContent && call.Moment.IsPast(entry.Deadline);
         KeyType? due = !isExpired && entry.IsHollow ? data.Types.TypeOf(entry) : null;
         List<byte[]>? subkeys = due is not null && call.Notifies(KeyspaceEvents.Subkeys)
             ? elements.NamesDue(entry, call.Now, int.MaxValue)
             : null;
-        DeleteContent(entry);
-        entry.IsHollow = false;
         if (isExpired)
         {
             CountExpired(entry);
         }
-        else if (due is not null)
+
+        DeleteContent(entry);
+        entry.IsHollow = false;
+        if (due is not null)
         {
             call.Notices.AddExpiredElements(entry, due, subkeys);
         }
     }
 
-    /// <summary>A deadline survives a concurrent delete of its collection, and must not apply to the next one.</summary>
-    public void RemoveLeftoverDeadline(KeyEntry entry)
-    {
-        if (entry is { Doubt: null, Elements.Register.Deadline: not Cell.NoDeadline })
-        {
-            call.Effects.SetRegister(entry, deltas.RemoveRegister(entry));
-        }
-    }
-
-    /// <summary>Deletes all that a key shows.</summary>
+    /// <summary>Deletes all that a key holds, hidden or not.</summary>
     public void DeleteContent(KeyEntry entry)
     {
-        if (entry.Value.IsVisible)
+        if (data.Types.Single is { } single)
         {
-            values.Remove(entry, data.Types.Single!.Kind);
+            values.Remove(entry, single.Kind);
         }
 
-        if (entry.Elements is { IsVisible: true } or { Register.IsEmpty: false })
+        if (entry.Elements is { IsVisible: true } or { Register.IsEmpty: false } or { MayHide: true })
         {
             elements.Clear(entry);
         }
@@ -153,7 +192,6 @@ internal sealed class CallExpiry(
         }
 
         KeyEntry entry = call.Keys.ForWrite(key);
-        RemoveHidden(entry);
         if (data.Types.Single is { } single)
         {
             values.RemoveThrough(entry, single.Kind, past);
@@ -162,22 +200,46 @@ internal sealed class CallExpiry(
         elements.ClearBeyond(entry, past);
     }
 
-    private void RemoveHidden(KeyEntry entry)
+    /// <summary>Hides the content of an expired key.</summary>
+    private void EndLife(KeyEntry entry)
     {
-        if (data.Types.Single is { } single)
+        if (entry.Value.IsVisible)
         {
-            values.RemoveHidden(entry, single.Kind);
+            CountExpired(entry);
+            lives.HideValue(entry, call.Effects);
+            if (entry.Elements is { IsVisible: true })
+            {
+                // The value has masked them.
+                elements.Clear(entry);
+            }
         }
-
-        if (entry.Elements is not null)
+        else if (entry.Elements!.PendingCut is null && lives.IsSmall(entry.Elements))
         {
-            elements.RemoveHidden(entry);
+            CountExpired(entry);
+            lives.MoveCut(entry, entry.Cut, entry.Life.End, call.Effects);
+        }
+        else
+        {
+            call.Needs.Obstacle ??= data.HiddenSweeps.Add(entry, endsLife: true);
+        }
+    }
+
+    /// <summary>A TTL can outlive its collection, and must not apply to the next one.</summary>
+    private void BeginLife(KeyEntry entry)
+    {
+        Life life = entry.Elements!.Register.Life;
+        if (life.Deadline != Cell.NoDeadline || (life.Cut != Stamp.Zero && life.Since == Stamp.Latest))
+        {
+            call.Effects.SetRegister(entry, deltas.BeginLife(entry, isMarked: life.Cut != Stamp.Zero));
         }
     }
 
     private void CountExpired(KeyEntry entry)
     {
-        data.ShardOf(entry.Partition).Expired++;
-        call.Notices.Add(KeyspaceEvents.Expired, "expired", entry.Name);
+        if (!entry.IsAnnounced)
+        {
+            data.ShardOf(entry.Partition).Expired++;
+            call.Notices.Add(KeyspaceEvents.Expired, "expired", entry.Name);
+        }
     }
 }

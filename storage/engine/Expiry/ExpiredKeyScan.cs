@@ -42,7 +42,7 @@ internal sealed class ExpiredKeyScan(KeyspaceData data, IStore store, KeyReader 
             int size = (scan.Key.Length + scan.Value.Length) / RowBytes;
             cost += 1 + size;
             _cursor = StorageKeys.HashIn(scan.Key);
-            if (HeadRow.Read(scan.Value) is { TypeOrder: not null } head && head.Deadline <= now)
+            if (HeadRow.Read(scan.Value) is { TypeOrder: not null, IsRetained: false } head && head.Deadline <= now)
             {
                 var key = new ColdKey(_cursor, KeyHash.PartitionOf(_cursor), StorageKeys.NameIn(scan.Key).ToArray()) { SkipsValue = true };
                 if (!TryAdmit(reader.Decode(key, scan.Value), versions[data.ShardOf(key.Partition).Index]))

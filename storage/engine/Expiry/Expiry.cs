@@ -21,7 +21,7 @@ internal sealed class Expiry(CausalContext context, ChangeCommit changes)
     /// <returns>False when elements have to be read from the store first.</returns>
     public bool TryReap(EngineCall call, KeyEntry entry, long now)
     {
-        if (entry.IsDropped || !entry.HasContent)
+        if (entry.IsDropped || entry.IndexedAttention == Cell.NoDeadline)
         {
             return true;
         }
@@ -31,17 +31,25 @@ internal sealed class Expiry(CausalContext context, ChangeCommit changes)
             return TryReapElements(call, entry, now);
         }
 
-        if (!entry.IsExpired(context.ReapedThroughOf(entry)) || !context.PurgeRule.MayPurge(Stamp.Zero, entry.Deadline))
+        if (!entry.IsExpired(context.ReapedThroughOf(entry)))
         {
-            // Hidden already; it goes when no node can have prolonged its life unheard.
+            // Readers do not see it. A connected node may have renewed it.
             return true;
         }
 
         // Nothing tells of it but the deadline: what is written next must be stamped later.
         context.Clock.Observe(Stamp.FromUnixMilliseconds(entry.Deadline));
-        context.NoteReaped(entry.Partition);
-        call.Effects.Vanish(entry);
-        changes.ConcludeExpiry(call.Effects, entry, call.Notices);
+        if (context.PurgeRule.MayPurge(entry))
+        {
+            context.NoteReaped(entry.Partition);
+            call.Effects.Vanish(entry);
+            changes.ConcludeExpiry(call.Effects, entry, call.Notices);
+        }
+        else
+        {
+            changes.Retain(call.Effects, entry, call.Notices);
+        }
+
         return true;
     }
 

@@ -212,7 +212,7 @@ internal sealed class Reaper(
 
                 EngineCall call = calls[shard.Index];
                 call.Begin(Moment.At(now), default, readOnly: false, _ticket);
-                isRemoved = entry.HasContent && TryReap(call, shard, entry, now) && !entry.HasContent;
+                isRemoved = entry.IndexedAttention <= now && TryReap(call, shard, entry, now) && !entry.IsClientKey;
                 if (entry.IsCounted && entry.Attention > entry.StoredAttention)
                 {
                     // The row was only a lower bound. The next checkpoint moves it.

@@ -22,7 +22,7 @@ internal sealed class KeyCommands(KeyspaceData data, ColdReader reader, EngineCa
     public ReplicaCommands Write(KeyEntry entry, KeyDifference was, long passed)
     {
         var key = new Key(call, StoredName.ForClients(entry.Name), entry);
-        KeyType? type = data.Types.TypeOf(entry);
+        KeyType? type = entry.IsAnnounced ? null : data.Types.TypeOf(entry);
         if (type is null or { Rdb: null or { IsPrivate: true }, Propagate: null })
         {
             return was.Existed ? commands.Begin("DEL", key) : commands;

@@ -17,12 +17,10 @@ public sealed class KeyspaceSnapshot : IDataSnapshot
     private readonly KeyTypeCatalog _types;
     private readonly TimeProvider _time;
     private readonly Func<byte[], ulong> _hashOf;
-    private readonly Predicate<CollectionRow> _isPaged;
     private readonly int[] _spaces;
     private readonly long _sortBytes;
     private readonly PartitionSet _partitions;
     private readonly (long Keys, long KeysWithDeadline)[] _sizes;
-    private readonly Dictionary<byte[], SnapshotDoubt> _doubts = new(BytesComparer.Instance);
     private readonly Dictionary<string, long> _leftOut = [];
     private SnapshotTable? _heads;
     private SnapshotTable? _elements;
@@ -38,16 +36,8 @@ public sealed class KeyspaceSnapshot : IDataSnapshot
     {
         (_types, _time, _spaces, Passed) = (data.Types, time, data.Databases.Spaces, context.Times.Read().Passed);
         _hashOf = name => data.HashOf(name);
-        _isPaged = row => data.PagesEagerly || data.NeedsPaging(row.Elements, row.PayloadBytes);
         (_partitions, _sortBytes) = (partitions, data.Memory.WorkingBytes / 2);
         _sizes = partitions.IsAll ? Array.ConvertAll(_spaces, space => context.Presence.Count(data, space)) : [];
-        foreach ((KeyEntry entry, _) in data.Tombstones.All())
-        {
-            if (entry is { Doubt: { } ending, IsDropped: false } && !_doubts.ContainsKey(entry.Name))
-            {
-                _doubts[entry.Name] = new SnapshotDoubt(ending, HiddenElements.Overrides(entry, _types));
-            }
-        }
     }
 
     /// <summary>Keys written.</summary>
@@ -125,7 +115,7 @@ public sealed class KeyspaceSnapshot : IDataSnapshot
         void Take(byte[] name, scoped HeadRow head, ulong hash, SnapshotValues pages)
         {
             StoredValue[] stored = head.PagedValues.IsEmpty ? [] : Array.FindAll(StoredValue.ReadAll(head.PagedValues, hash), static one => !one.IsIncoming);
-            StoredValue shown = stored.Length == 0 ? default : FindShown(name, head, stored);
+            StoredValue shown = stored.Length == 0 ? default : FindShown(head, stored);
             if (shown != default && !((shown.Home == hash || pages == _movedValues) && pages.TryMoveTo(StoredName.SpaceOf(name), shown, openScratch)))
             {
                 Invariant.That(pages != _movedValues, "deferred values come in the order of their rows");
@@ -189,10 +179,9 @@ public sealed class KeyspaceSnapshot : IDataSnapshot
         StoredValue.Attach(head.Value, stored, (value, index) => value == shown ? pages.Read(index) : null);
 
     /// <summary>The paged value that readers of a key see, or the default.</summary>
-    private StoredValue FindShown(byte[] name, in HeadRow head, StoredValue[] stored)
+    private static StoredValue FindShown(in HeadRow head, StoredValue[] stored)
     {
-        RecordState record = ValueOf(head);
-        Dot shown = record.Hiding(_doubts.GetValueOrDefault(name)?.Ending ?? StoredDoubts.Find(head, record)).Dot;
+        Dot shown = ValueOf(head).Dot;
         return Array.Find(stored, value => value.Dot == shown);
     }
 
@@ -207,15 +196,7 @@ public sealed class KeyspaceSnapshot : IDataSnapshot
 
     private void Fill(SnapshotCall call, byte[] name, in HeadRow head, in RecordState value, IEnumerable<StoredElement> elements)
     {
-        if (!_doubts.TryGetValue(name, out SnapshotDoubt? doubt) && StoredDoubts.Find(head, value) is { } ending)
-        {
-            // A paged collection is shown whole. Any other is read first, because an index row may precede its element.
-            bool isPaged = head.ObjectId != 0 && _isPaged(CollectionRow.Read(head.Summary));
-            elements = isPaged ? elements : elements.ToList();
-            doubt = new SnapshotDoubt(ending, HiddenElements.Overrides(isPaged ? [] : elements, ending, _types));
-        }
-
-        call.Begin(name, doubt);
+        call.Begin(name);
         if (!value.IsEmpty && _types.Single is { } single)
         {
             call.Add([single.Kind.Tag], value);

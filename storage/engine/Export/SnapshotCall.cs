@@ -14,7 +14,6 @@ internal sealed class SnapshotCall(KeyTypeCatalog types, SnapshotRecords records
     private KeyType? _collection;
     private RecordState _value;
     private long _collectionDeadline;
-    private SnapshotDoubt? _doubt;
 
     /// <summary>The key's <see cref="Abstractions.Records.StoredName"/>.</summary>
     public ReadOnlySpan<byte> Name => _name;
@@ -33,10 +32,9 @@ internal sealed class SnapshotCall(KeyTypeCatalog types, SnapshotRecords records
 
     /// <summary>The rows of another key follow.</summary>
     /// <param name="name">Its stored name.</param>
-    /// <param name="doubt">Its doubted deadline, if it has one.</param>
-    public void Begin(byte[] name, SnapshotDoubt? doubt)
+    public void Begin(byte[] name)
     {
-        (_name, _doubt, _collection, _value, _collectionDeadline) = (name, doubt, null, default, Cell.NoDeadline);
+        (_name, _collection, _value, _collectionDeadline) = (name, null, default, Cell.NoDeadline);
         records.Clear();
     }
 
@@ -46,11 +44,6 @@ internal sealed class SnapshotCall(KeyTypeCatalog types, SnapshotRecords records
         if (tag is StorageKeys.ElementDeadlineTag or StorageKeys.RunTag)
         {
             return;
-        }
-
-        if (_doubt is not null)
-        {
-            state = tag == types.Single?.Kind.Tag ? state.Hiding(_doubt.Ending) : _doubt.Overrides.GetValueOrDefault(suffix, state);
         }
 
         if (tag == StorageKeys.RegisterTag)
@@ -71,11 +64,7 @@ internal sealed class SnapshotCall(KeyTypeCatalog types, SnapshotRecords records
 
     public override KeyType? TypeOf(Key key) => _value.IsVisible ? types.Single : _collection;
 
-    public override long DeadlineOf(Key key)
-    {
-        long given = _value.IsVisible ? _value.Deadline : _collectionDeadline;
-        return given == _doubt?.Ending.Deadline ? Cell.NoDeadline : given;
-    }
+    public override long DeadlineOf(Key key) => _value.IsVisible ? _value.Deadline : _collectionDeadline;
 
     public override long Count(Key key, KeyType type) => type.IsSingle ? (_value.IsVisible ? 1 : 0) : CountOf(key, type.Kind);
 
@@ -166,8 +155,3 @@ internal sealed class SnapshotCall(KeyTypeCatalog types, SnapshotRecords records
         }
     }
 }
-
-/// <summary>A <see cref="KeyEntry.Doubt"/>, and what it hides.</summary>
-/// <param name="Ending">The deadline.</param>
-/// <param name="Overrides">See <see cref="HiddenElements.Overrides(KeyEntry, KeyTypeCatalog)"/>.</param>
-internal sealed record SnapshotDoubt(CellEnding Ending, Dictionary<byte[], RecordState> Overrides);

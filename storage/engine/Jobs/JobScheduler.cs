@@ -61,7 +61,7 @@ internal sealed class JobScheduler
     /// <summary>Hands a wake-up to another thread. A simulation can queue it for its own.</summary>
     public Func<Action, Task> Post { get; set; } = Task.Run;
 
-    /// <summary>Sweeps the ranges of range tombstones.</summary>
+    /// <summary>Sweeps the ranges of range tombstones, and the hidden elements of expired keys.</summary>
     public JobWorker Trims { get; }
 
     /// <summary>Sweeps what the flushes of peers could not drop.</summary>

@@ -22,9 +22,8 @@ namespace Marekvs.Storage.Engine;
 /// those of partitions (see ClearVector), when the partition is 0xFFFF; every other tag but those below is a record kind's or the register's, and its delta is a Cell.
 /// </code>
 /// With bit 0x4000 in its partition, a record has neither klen nor key: it is of the same key as the one before it.
-/// A clear vector without entries, under an element of 8 bytes, deletes nothing. It comes first in its entry and says
-/// what time it was for the writer, in unix milliseconds, where stamps were ahead of that: deadlines that lie between
-/// had not passed. A negative time is the bitwise complement of a <c>LagRecord</c>'s, which the receiver has put in front of a peer's entry.
+/// A clear vector without entries, under an element of 8 bytes, deletes nothing. Only data format 3 has it, first in its
+/// entry: the writer's time in unix milliseconds, where stamps were ahead of that. A negative one is ignored.
 /// An entry without records says only what is closed: the origin writes no more.
 /// Entries of origin 0 say what anti-entropy found: joined records; under tag 0x03, over all partitions, an applied
 /// vector and the partitions that took it over from a peer, { n u16 x partition u16 }; under tag 0x04, over all partitions, { origin u32 | floor u64 }: entries of that origin
@@ -100,22 +99,7 @@ internal static class JournalEntry
         return body.Length;
     }
 
-    /// <summary>Writes what time it was for the writer of an entry.</summary>
-    public static void WriteMoment(RecordWriter body, ushort partition, ReadOnlySpan<byte> name, long unixMilliseconds)
-    {
-        Span<byte> moment = stackalloc byte[sizeof(long)];
-        BinaryPrimitives.WriteInt64LittleEndian(moment, unixMilliseconds);
-        var none = new VersionVector();
-        int token = BeginRecord(body, partition, name, ClearTag, moment);
-        none.Write(body.Reserve(none.EncodedLength));
-        EndRecord(body, token);
-    }
-
-    /// <summary>Writes up to when the receiver of an entry had all writes of its peers.</summary>
-    public static void WriteLag(RecordWriter body, ushort partition, ReadOnlySpan<byte> name, long receivedThrough) =>
-        WriteMoment(body, partition, name, ~receivedThrough);
-
-    /// <summary>Whether a record says what time it was for the writer of its entry or, if negative, how far its receiver lagged.</summary>
+    /// <summary>Whether a record says what time it was for the writer of its entry.</summary>
     public static bool IsMoment(in RecordEnumerator record, out long unixMilliseconds)
     {
         bool isMoment = record.Tag == ClearTag && record.Element.Length == sizeof(long);

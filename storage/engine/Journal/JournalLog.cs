@@ -216,13 +216,11 @@ internal sealed class JournalLog : IDisposable
     /// <param name="origin">Who wrote.</param>
     /// <param name="usesReserve">Whether it may use the disk's reserve: it frees space, or <see cref="LendsReserveToCache"/>.</param>
     /// <param name="mayWait">False for a thread that must not wait for the disk, or for another appender that does.</param>
-    /// <param name="first">One more record, which precedes the others.</param>
     /// <returns>The position after it; -1 when there is no room, or <see cref="WouldWait"/>: nothing was written.</returns>
     public long TryAppend(
-        ReadOnlySpan<byte> body, int records, Stamp stamp, Stamp closed, Origin origin, bool usesReserve = false, bool mayWait = true,
-        ReadOnlySpan<byte> first = default)
+        ReadOnlySpan<byte> body, int records, Stamp stamp, Stamp closed, Origin origin, bool usesReserve = false, bool mayWait = true)
     {
-        long length = JournalEntry.HeaderBytes + (long)first.Length + body.Length;
+        long length = JournalEntry.HeaderBytes + (long)body.Length;
         if (length > Limits.EntryBytesMax)
         {
             return -1;
@@ -268,13 +266,8 @@ internal sealed class JournalLog : IDisposable
             }
 
             Span<byte> entry = _current.Room(_end - _current.First, (int)length);
-            if (!first.IsEmpty)
-            {
-                first.CopyTo(entry[JournalEntry.HeaderBytes..]);
-                records++;
-            }
 
-            body.CopyTo(entry[^body.Length..]);
+            body.CopyTo(entry[JournalEntry.HeaderBytes..]);
             JournalEntry.Seal(entry, _end, ++_sequence, stamp, closed, origin, records);
             end = _end + padded;
             if (origin.Node == Node)

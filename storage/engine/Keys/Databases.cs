@@ -74,7 +74,7 @@ internal sealed class Databases(int count)
         if (StoredName.SpaceOf(entry.Name) is not 0 and int space)
         {
             Find(space).Add(
-                entry.Partition, Change(wasCounted, entry.IsCounted), Change(hadDeadline, entry.HasCountedDeadline));
+                entry.Partition, Change(wasCounted, entry.IsIndexed), Change(hadDeadline, entry.HasCountedDeadline));
         }
     }
 

@@ -14,7 +14,7 @@ namespace Marekvs.Storage.Engine;
 /// counter:   stamp u64 | origin u32 | under flag 08: stamp of the deadline u64
 ///            | signed varints: how much older its generation is, total
 /// row:       the record as the store has it
-/// elements:  under flag 08: stamp of the deadline u64, its origin u32 | ElementBundle
+/// elements:  under flag 08: BlockRegister | ElementBundle
 /// flags:     bits 0 and 1 the kind of content | 04 some element counts, or once did | 08 has a deadline
 ///            | 10 this node never wrote the key | 20 it wrote later than the content says
 ///            | 40 used since the hand passed | 80 the rows of its bundle have not been validated
@@ -39,6 +39,7 @@ internal sealed class KeyBlock(KeyTypeCatalog types)
 
     /// <summary>A row, or elements, of the key that <see cref="LengthOf"/> was asked about.</summary>
     private readonly RecordWriter _content = new();
+    private int _bundleAt;
 
     [Flags]
     private enum Flags : byte
@@ -66,7 +67,7 @@ internal sealed class KeyBlock(KeyTypeCatalog types)
     /// <summary>The length of a key's block, or 0 when it is too large or too rich.</summary>
     public int LengthOf(KeyEntry entry)
     {
-        if (entry.Name.Length > NameBytesMax || entry.Doubt is not null || !entry.HasContent)
+        if (entry.Name.Length > NameBytesMax  || !entry.HasContent)
         {
             return 0;
         }
@@ -107,7 +108,7 @@ internal sealed class KeyBlock(KeyTypeCatalog types)
         Span<byte> rest = block[(NameAt + entry.Name.Length)..length];
         if ((flags & Flags.HasDeadline) != 0)
         {
-            WriteUInt64(ref rest, (ulong)entry.GivenDeadline);
+            WriteUInt64(ref rest, (ulong)entry.Deadline);
         }
 
         if ((flags & Flags.WrittenLater) != 0)
@@ -117,10 +118,7 @@ internal sealed class KeyBlock(KeyTypeCatalog types)
 
         switch (flags & ContentBits)
         {
-            case Flags.Elements:
-                WriteElements(rest, entry.Elements!);
-                break;
-            case Flags.Row:
+            case Flags.Elements or Flags.Row:
                 _content.Written.CopyTo(rest);
                 break;
             default:
@@ -203,14 +201,9 @@ internal sealed class KeyBlock(KeyTypeCatalog types)
     public static ReadOnlySpan<byte> BundleIn(ReadOnlySpan<byte> block, out RecordState register)
     {
         ReadOnlySpan<byte> content = ContentOf(block, out long deadline, out _);
-        register = default;
-        if (deadline != Cell.NoDeadline)
-        {
-            var stamp = new Stamp(ReadUInt64(ref content));
-            register = RecordState.Register(new CellDeadline(new Origin(ReadUInt32(ref content)), stamp, deadline));
-        }
-
-        return content;
+        var reader = new RecordReader(content);
+        register = deadline == Cell.NoDeadline ? default : BlockRegister.Read(ref reader, deadline);
+        return content[reader.Position..];
     }
 
     /// <summary>The value of a key without elements, encoded as a cell.</summary>
@@ -287,7 +280,7 @@ internal sealed class KeyBlock(KeyTypeCatalog types)
     private static void WritePartition(Span<byte> block, ushort partition, DeadlineRow row) =>
         BinaryPrimitives.WriteUInt16LittleEndian(block[PartitionAt..], (ushort)(((int)row << PartitionBits) | partition));
 
-    private static DeadlineRow RowOf(KeyEntry entry) => entry.StoredAttention == entry.GivenDeadline ? DeadlineRow.Current
+    private static DeadlineRow RowOf(KeyEntry entry) => entry.StoredAttention == entry.Deadline ? DeadlineRow.Current
         : entry.StoredAttention == Cell.NoDeadline ? DeadlineRow.None
         : DeadlineRow.Other;
 
@@ -296,12 +289,12 @@ internal sealed class KeyBlock(KeyTypeCatalog types)
     private int LengthOfValue(KeyEntry entry)
     {
         ref readonly RecordState value = ref entry.Value;
-        if (entry.Elements is { IsBlank: false } || value.IsHiding)
+        if (entry.Elements is { IsBlank: false } )
         {
             return 0;
         }
 
-        if (value.Cell is not null)
+        if (NeedsRow(value))
         {
             _content.Clear();
             value.Write(_content);
@@ -311,6 +304,8 @@ internal sealed class KeyBlock(KeyTypeCatalog types)
         return DotBytes + (value.Deadline == Cell.NoDeadline ? 0 : sizeof(ulong)) +
             (value.IsCounter ? PackedElements.SizeOfSigned(AgeOf(value)) + PackedElements.SizeOfSigned(value.Total) : value.Length);
     }
+
+    private static bool NeedsRow(in RecordState value) => value.Cell is not null || value is { IsCounter: false, Generation.Value: > 0 };
 
     private static long AgeOf(in RecordState counter) => (long)(counter.Stamp.Value - counter.Generation.Value);
 
@@ -322,21 +317,27 @@ internal sealed class KeyBlock(KeyTypeCatalog types)
         }
 
         _content.Clear();
+        if (!elements.Register.IsEmpty)
+        {
+            BlockRegister.Write(_content, elements.Register);
+        }
+
+        _bundleAt = _content.Length;
         _content.WriteBytes(BundleWriter.Encode(types, elements.Tree));
-        return (elements.Register.IsEmpty ? 0 : DotBytes) + _content.Length;
+        return _content.Length;
     }
 
     private Flags FlagsOf(KeyEntry entry)
     {
         Flags flags = !entry.Value.IsVisible ? Flags.Elements
-            : entry.Value.Cell is not null ? Flags.Row
+            : NeedsRow(entry.Value) ? Flags.Row
             : entry.Value.IsCounter ? Flags.Counter
             : Flags.Value;
         return flags |
             (entry.Elements is { HasCounters: true } ? Flags.HasCounters : 0) |
-            (entry.GivenDeadline != Cell.NoDeadline ? Flags.HasDeadline : 0) |
+            (entry.Deadline != Cell.NoDeadline ? Flags.HasDeadline : 0) |
             (entry.WrittenThrough == Stamp.Zero ? Flags.NeverWritten
-                : entry.Value.Cell is not null || entry.WrittenThrough != NewestOf(entry, _content.Written) ? Flags.WrittenLater
+                : entry.Value.Cell is not null || entry.WrittenThrough != NewestOf(entry, entry.Value.IsVisible ? default : _content.Written[_bundleAt..]) ? Flags.WrittenLater
                 : 0) |
             (entry.IsUsed ? Flags.IsUsed : 0);
     }
@@ -344,7 +345,7 @@ internal sealed class KeyBlock(KeyTypeCatalog types)
     /// <summary>The newest stamp of what is simple, which is mostly that of the last write here.</summary>
     private static Stamp NewestOf(KeyEntry entry, ReadOnlySpan<byte> bundle) => entry.Value.IsVisible
         ? Stamp.Max(entry.Value.Stamp, entry.Value.DeadlineStamp)
-        : Stamp.Max(entry.Elements!.Register.DeadlineStamp, ElementBundle.NewestIn(bundle));
+        : Stamp.Max(entry.Elements!.Register.LastDot.Stamp, ElementBundle.NewestIn(bundle));
 
     private static ReadOnlySpan<byte> ContentOf(ReadOnlySpan<byte> block, out long deadline, out Stamp writtenLater)
     {
@@ -374,17 +375,6 @@ internal sealed class KeyBlock(KeyTypeCatalog types)
         {
             value.Visible.CopyTo(rest);
         }
-    }
-
-    private void WriteElements(Span<byte> rest, Collection elements)
-    {
-        if (!elements.Register.IsEmpty)
-        {
-            WriteUInt64(ref rest, elements.Register.DeadlineStamp.Value);
-            WriteUInt32(ref rest, elements.Register.Origin.Value);
-        }
-
-        _content.Written.CopyTo(rest);
     }
 
     private static void WriteUInt64(ref Span<byte> rest, ulong value)

@@ -30,8 +30,8 @@ internal sealed class KeyEntry : KeyHandle
     /// <summary>Whether it is one of the <see cref="HiddenKeys"/>.</summary>
     public bool IsHidden => Role != KeyRole.Client;
 
-    /// <summary>Whether it belongs in the number of keys, expired or not.</summary>
-    public bool IsClientKey => HasContent && !IsHidden;
+    /// <summary>Whether it belongs in the number of keys. An expired one does until it is announced.</summary>
+    public bool IsClientKey => HasContent && !IsHidden && !IsAnnounced;
 
     /// <summary>See <see cref="KeyHash"/>.</summary>
     public ulong Hash { get; private set; }
@@ -80,6 +80,9 @@ internal sealed class KeyEntry : KeyHandle
     /// <summary>Counted in the number of keys.</summary>
     public bool IsCounted;
 
+    /// <summary>Counted among the keys that only hold expired content, or a TTL. Clients see neither.</summary>
+    public bool IsRetained;
+
     /// <summary>Counted in the number of keys with a deadline.</summary>
     public bool HasCountedDeadline;
 
@@ -97,9 +100,8 @@ internal sealed class KeyEntry : KeyHandle
         set;
     }
 
-    /// <summary>What a deadline ended that had passed when it was heard of, and does not count until it is certain that
-    /// nobody cancelled it in time. Until then readers see only what came later.</summary>
-    public CellEnding? Doubt;
+    /// <summary>The deadline for which its expiry was announced, although it could not be purged yet.</summary>
+    public long AnnouncedThrough = long.MinValue;
 
     /// <summary>The <see cref="Attention"/> the store's index has.</summary>
     public long StoredAttention;
@@ -147,19 +149,39 @@ internal sealed class KeyEntry : KeyHandle
     /// <summary>Neither content nor a tombstone: nothing to store.</summary>
     public bool IsBlank => Value.IsEmpty && (Elements is null || Elements.IsBlank) && Incoming is null;
 
-    /// <summary>The deadline that its records give the key: of the value when there is one, else of the collection.</summary>
-    public long GivenDeadline => HasValue ? Value.Deadline : Elements?.Register.Deadline ?? Cell.NoDeadline;
+    /// <summary>The deadline of the value when there is one, else of the collection.</summary>
+    public long Deadline => Value.IsVisible ? Value.Deadline : Elements?.Register.Deadline ?? Cell.NoDeadline;
 
-    /// <summary>When the deadline was given, or given again: all that was written until then goes with it.</summary>
-    public Stamp DeadlineGivenAt => GivenAt(HasValue ? Value : Elements?.Register ?? default);
+    /// <summary>The earliest deadline in any of its records.</summary>
+    public long FirstDeadline => Elements is null
+        ? Value.Deadline
+        : Math.Min(Value.Deadline, Math.Min(Elements.Register.Deadline, Elements.NextDeadline));
 
-    /// <summary>The deadline that counts.</summary>
-    public long Deadline => GivenDeadline is var given && given != Doubt?.Deadline ? given : Cell.NoDeadline;
+    /// <summary>The life that has that deadline.</summary>
+    public Life Life => Value.IsVisible || Elements is null ? Value.Life : Elements.Register.Life;
 
-    public bool HasDoubtedDeadline => Doubt is not null && Doubt.Deadline == GivenDeadline;
+    /// <summary>Its elements are hidden up to here; see <see cref="KeyLives"/>.</summary>
+    public Stamp Cut => Elements is { } elements ? elements.PendingCut ?? elements.Register.Cut : Stamp.Zero;
+
+    /// <summary>When its oldest life began, as far as that is known without reading elements.</summary>
+    public Stamp Oldest => Elements is { MayHide: true } or { HasEndedLife: true }
+        ? Stamp.Zero
+        : Stamp.Min(Value.Oldest, Elements?.Register.Oldest ?? Stamp.Latest);
+
+    /// <summary>See <see cref="AnnouncedThrough"/>.</summary>
+    public bool IsAnnounced => AnnouncedThrough != long.MinValue && Deadline <= AnnouncedThrough;
+
+    /// <summary>Whether the store counts it, so that it can be unloaded and found again.</summary>
+    public bool IsIndexed => IsCounted || IsRetained;
+
+    /// <summary>Whether it has anything but tombstones and orphans.</summary>
+    public bool HoldsLiveRecords => HasContent || Value.IsHiding || Elements is { IsVisible: false, DigestSum: not 0 };
+
+    /// <summary>Its <see cref="Attention"/>, if it belongs in the index of deadlines.</summary>
+    public long IndexedAttention => HasContent || IsRetained ? Attention : Cell.NoDeadline;
 
     /// <summary>When the key has to be looked at: its own deadline passes or, maybe, one of an element.</summary>
-    public long Attention => IsHidden ? Cell.NoDeadline : Math.Min(Deadline, Elements?.NextDeadline ?? Cell.NoDeadline);
+    public long Attention => IsHidden || IsAnnounced ? Cell.NoDeadline : Math.Min(Deadline, Elements?.NextDeadline ?? Cell.NoDeadline);
 
     public long Cost => FixedCost + Name.Length + Value.Cost + (Elements?.Cost ?? 0) + (Incoming?.Cost ?? 0);
 
@@ -175,24 +197,4 @@ internal sealed class KeyEntry : KeyHandle
 
     /// <summary>Whether readers see the key.</summary>
     public bool IsLive(Moment now) => IsClientKey && !now.IsPast(Deadline) && !IsAllDue(now);
-
-    /// <summary>Whether there is a value, be it one that is hidden until a doubt has ended.</summary>
-    private bool HasValue => Value.IsVisible || Value.IsHiding;
-
-    /// <summary>When a record was last given its deadline.</summary>
-    public static Stamp GivenAt(in RecordState state)
-    {
-        if (state.Cell is null)
-        {
-            return state.Deadline == Cell.NoDeadline ? Stamp.Zero : state.DeadlineStamp;
-        }
-
-        Stamp newest = Stamp.Zero;
-        foreach (CellDeadline entry in state.Cell.Deadlines)
-        {
-            newest = entry.Deadline == state.Deadline ? Stamp.Max(newest, entry.Stamp) : newest;
-        }
-
-        return newest;
-    }
 }

@@ -142,9 +142,6 @@ public sealed class KeyTypeCatalog
     internal KeyType? Shown(KeyType? other, byte tag) =>
         IsContent(tag) && _typeOfTag[tag] is { } type && !(other?.Order <= type.Order) ? type : other;
 
-    /// <summary>Whether records with a tag can hide what a doubted deadline ended: merged ones cannot.</summary>
-    internal bool CanHide(byte tag) => !_isDerived[tag] && KindOf(tag) is { Merge: null } or { IsAmendment: not null };
-
     /// <summary>The type with an order, or null.</summary>
     internal KeyType? TypeOfOrder(byte order) => _types.Find(type => type.Order == order);
 

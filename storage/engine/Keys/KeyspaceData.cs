@@ -32,6 +32,7 @@ internal sealed class KeyspaceData
         Types = types;
         ValuePages = new ValuePageRows(types, Objects, () => Room.PaceThread());
         Partitions = new PartitionTable(clock);
+        DeletedTtls = new DeletedTtls(clock);
         Unswept = new UnsweptSlices(Partitions, jobs.Flushes);
         ResidentElementsMax = residentElementsMax;
         Runs = RunRules.For(types, residentElementsMax);
@@ -43,7 +44,6 @@ internal sealed class KeyspaceData
         Tombstones = new TombstoneTable(this);
         TombstoneRows = new TombstoneRows(this);
         StoredTombstones = new StoredTombstones(this);
-        Doubts = new StoredDoubts(this);
     }
 
     public KeyTypeCatalog Types { get; }
@@ -72,8 +72,6 @@ internal sealed class KeyspaceData
     /// <summary>Keeps them within their bound.</summary>
     public MemoryBound Memory { get; }
 
-    public LateDeadlines LateDeadlines { get; } = new();
-
     /// <summary>Size and use of every key; null while there is neither a policy of eviction nor a bound.</summary>
     public KeyLedger? Ledger
     {
@@ -100,8 +98,6 @@ internal sealed class KeyspaceData
     public TombstoneRows TombstoneRows { get; }
 
     public StoredTombstones StoredTombstones { get; }
-
-    public StoredDoubts Doubts { get; }
 
     public ObjectIds Objects { get; } = new();
 
@@ -182,6 +178,10 @@ internal sealed class KeyspaceData
 
     /// <summary>Trimmed ranges whose elements have yet to be removed.</summary>
     public required RangeSweeps RangeSweeps { get; init; }
+
+    public required HiddenSweeps HiddenSweeps { get; init; }
+
+    public DeletedTtls DeletedTtls { get; }
 
     /// <summary>How collections larger than memory are divided.</summary>
     public RunRules Runs { get; }

@@ -23,6 +23,13 @@ internal sealed class PartitionTable(HybridClock? clock = null)
     public readonly long[] Keys = new long[Limits.Partitions];
     public readonly long[] KeysWithDeadline = new long[Limits.Partitions];
 
+    /// <summary>Whether any slice may have <see cref="Slice.Retained"/> keys.</summary>
+    public bool HasRetained { get; set; }
+
+    /// <summary>The retained keys of a space, or of all, in some partitions.</summary>
+    public long CountRetained(int? space, IEnumerable<ushort> partitions) => (space is { } one ? [one] : Spaces)
+        .Sum(each => partitions.Sum(partition => Find(each, partition)?.Retained ?? 0));
+
     /// <summary>The digest of all spaces together, which is what peers compare.</summary>
     public ReadOnlySpan<ulong> Digest(ushort partition, Span<ulong> buckets)
     {
@@ -154,6 +161,7 @@ internal sealed class PartitionTable(HybridClock? clock = null)
     public void Add(int space, ushort partition, Slice added)
     {
         SliceOf(space, partition).Add(added);
+        HasRetained |= added.Retained > 0;
         Keys[partition] += added.Keys;
         KeysWithDeadline[partition] += added.KeysWithDeadline;
         _versions[partition]++;

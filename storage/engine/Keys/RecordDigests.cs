@@ -51,7 +51,7 @@ internal sealed class RecordDigests(KeyTypeCatalog types)
 
         if (types.KindOf(tag)?.Merge is not null)
         {
-            _input.WriteBytes(state.Hiding(null).Visible);
+            _input.WriteBytes(state.Unhidden().Visible);
         }
 
         return XxHash3.HashToUInt64(_input.Written, (long)address);

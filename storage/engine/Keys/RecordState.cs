@@ -27,13 +27,13 @@ internal struct RecordState
     /// <summary>Who wrote the visible payload.</summary>
     public Origin Origin;
 
-    /// <summary>When.</summary>
+    /// <summary>When. Of a deadline, when its origin last carried it, or zero.</summary>
     public Stamp Stamp;
 
     /// <summary>The total of a counter in the fields, whose newest update is <see cref="Stamp"/>.</summary>
     public long Total;
 
-    /// <summary>Its first. Of a plain value, <see cref="CellDot.Inserted"/>.</summary>
+    /// <summary>Its first. Of a plain value, <see cref="CellDot.Inserted"/>; of a deadline, <see cref="CellDeadline.Since"/> or zero.</summary>
     public Stamp Generation;
 
     // The effective deadline plus one, so that a default record has none.
@@ -62,8 +62,24 @@ internal struct RecordState
     /// <summary>Whether it holds something that no reader sees, and that can be forgotten later.</summary>
     public readonly bool IsTombstone => Cell is { HasMarkers: true } || (!IsVisible && !IsEmpty);
 
-    /// <summary>Whether something in it is not shown until a doubt in a deadline has ended.</summary>
-    public readonly bool IsHiding => Cell is { Ending: not null };
+    /// <summary>Whether it holds something of an ended life.</summary>
+    public readonly bool IsHiding => Cell is { IsHiding: true };
+
+    /// <summary>See <see cref="Life.Cut"/>.</summary>
+    public readonly Stamp Cut => Cell?.Cut ?? Stamp.Zero;
+
+    /// <summary>See <see cref="Cell.Life"/>.</summary>
+    public readonly Life Life => Cell?.Life ?? new Life(
+        Stamp.Zero, Since, Deadline == Cell.NoDeadline ? Stamp.Latest : new CellDeadline(Origin, LastDot.Stamp, Deadline).End, Deadline);
+
+    /// <summary>See <see cref="Cell.Oldest"/>.</summary>
+    public readonly Stamp Oldest => Cell?.Oldest ?? (Generation == Stamp.Zero ? Since : Stamp.Min(Since, Generation));
+
+    /// <summary>See <see cref="Cell.Newest"/>.</summary>
+    public readonly Stamp Newest => Cell?.Newest ?? (IsDeadline ? Stamp.Zero : Stamp);
+
+    /// <summary>Whether it has increments that a delete has to reset, hidden or not.</summary>
+    public readonly bool HoldsCounter => IsCounter || Cell?.Slots.Any(static slot => slot.IsPresent) == true;
 
     /// <summary>Whether this is a counter in the fields.</summary>
     public readonly bool IsCounter => Length == CounterLength;
@@ -213,7 +229,7 @@ internal struct RecordState
 
         if (!IsEmpty && Deadline != Cell.NoDeadline)
         {
-            cell.AddDeadline(new CellDeadline(Origin, DeadlineStamp, Deadline));
+            AddDeadlines(cell);
         }
 
         return cell;
@@ -233,16 +249,30 @@ internal struct RecordState
         return amended;
     }
 
-    /// <summary>The same record, not showing what a deadline ended; or showing all that it holds.</summary>
-    public readonly RecordState Hiding(CellEnding? ending)
-    {
-        if (IsEmpty || (ending is null && !IsHiding))
-        {
-            return this;
-        }
+    /// <summary>The same record with another <see cref="Cell.HiddenThrough"/>.</summary>
+    public readonly RecordState Hiding(Stamp through) => TryHide(through, out RecordState hidden) ? hidden : this;
 
+    /// <summary>The same record without <see cref="Cell.HiddenThrough"/>.</summary>
+    public readonly RecordState Unhidden() => Hiding(Stamp.Zero);
+
+    /// <summary>Hides exactly what is stamped up to a cut.</summary>
+    /// <returns>False if it does already. It then keeps the end of the life that it belongs to.</returns>
+    public readonly bool TryHide(Stamp cut, out RecordState hidden)
+    {
+        bool changes = Cell is { } held
+            ? held.HiddenThrough > cut || (held.HiddenThrough < cut && held.HoldsBetween(held.HiddenThrough, cut))
+            : !IsEmpty && cut != Stamp.Zero && (IsDeadline ? DeadlineStamp : Stamp) <= cut;
+        Cell? cell = changes ? ToCell() : null;
+        cell?.HiddenThrough = cut;
+        hidden = cell is null ? default : From(cell);
+        return changes;
+    }
+
+    /// <summary>The same record without what belongs to ended lives.</summary>
+    public readonly RecordState Purged()
+    {
         Cell cell = ToCell();
-        cell.Ending = ending;
+        cell.Purge();
         return From(cell);
     }
 
@@ -276,7 +306,7 @@ internal struct RecordState
         }
 
         IEnumerable<Dot> value = Payload is null ? [] : [Dot];
-        return IsEmpty || Deadline == Cell.NoDeadline ? value : value.Append(new Dot(DeadlineStamp, Origin));
+        return IsEmpty || Deadline == Cell.NoDeadline ? value : value.Append(LastDot);
     }
 
     /// <summary>A counter in the fields.</summary>
@@ -297,6 +327,7 @@ internal struct RecordState
         Deadline = entry.Deadline,
         Origin = entry.Origin,
         DeadlineStamp = entry.Stamp,
+        Generation = entry.Since == entry.Stamp ? Stamp.Zero : entry.Since,
     };
 
     /// <summary>The slot of a counter in the fields.</summary>
@@ -314,32 +345,34 @@ internal struct RecordState
             return state;
         }
 
-        if (!cell.IsHiding)
+        if (cell.HiddenThrough != Stamp.Zero && !cell.HoldsBetween(Stamp.Zero, cell.HiddenThrough))
         {
-            cell.Ending = null;
+            cell.HiddenThrough = Stamp.Zero;
         }
 
-        if (cell.Ending is null && cell.Dots.Count == 0 && cell.Slots.Count == 1 &&
-            cell.Slots[0] is { IsPresent: true } slot && slot.ResetAt == Stamp.Zero && slot.Total.IsInteger &&
-            slot.Total.TryGetInteger(out Int128 total) && total >= long.MinValue && total <= long.MaxValue)
+        CellDeadline? own = cell.HasOwnDeadlineOnly && cell.Deadlines[0].Deadline != Cell.NoDeadline ? cell.Deadlines[0] : null;
+        bool hasPlainLife = own is not null || (cell.Deadlines.Count == 0 && cell.HiddenThrough == Stamp.Zero);
+        if (hasPlainLife && cell is { Dots: [], Slots: [{ IsPresent: true, ResetAt.Value: 0, EarlierSince.Value: 0 } slot] } &&
+            slot.Total.IsInteger && slot.Total.TryGetInteger(out Int128 total) && total >= long.MinValue &&
+            total <= long.MaxValue && (own is null || cell.Version == slot.Updated))
         {
             RecordState counter = Counter(new Dot(slot.Updated, slot.Origin), slot.Generation, (long)total);
-            if (cell.Deadlines.Count == 0)
-            {
-                return counter;
-            }
-
-            if (cell.Deadlines is [{ IsLive: true, Deadline: not Cell.NoDeadline } own] && own.Origin == slot.Origin &&
-                cell.Version == slot.Updated)
-            {
-                return counter with { Deadline = own.Deadline, DeadlineStamp = own.Stamp };
-            }
+            return own is { } given ? counter with { Deadline = given.Deadline, DeadlineStamp = given.Stamp } : counter;
         }
 
-        if (cell.Dots.Count == 0 && cell.Slots.Count == 0 && cell.Deadlines.Count == 1 &&
-            cell.Deadlines[0] is { IsLive: true, Deadline: not Cell.NoDeadline } entry)
+        if (cell is { Dots: [], Slots: [], HiddenThrough.Value: 0, PreviousEnd.Value: 0, Deadlines: [var entry, ..] } &&
+            entry is { IsLive: true, IsCarried: false, Deadline: not Cell.NoDeadline })
         {
-            return Register(entry);
+            if (cell.Deadlines.Count == 1)
+            {
+                return Register(entry);
+            }
+
+            if (cell.Deadlines is [_, { IsCarried: true } carried] &&
+                (carried.Origin, carried.Deadline, carried.Since) == (entry.Origin, entry.Deadline, entry.Since))
+            {
+                return Register(entry) with { Stamp = carried.Stamp };
+            }
         }
 
         state.Deadline = cell.EffectiveDeadline;
@@ -347,23 +380,16 @@ internal struct RecordState
         {
             state.Payload = dot.Paged is not null ? []
                 : dot.Patched?.Bytes.Array ??
-                    (sharesPayload && MemoryMarshal.TryGetArray(dot.Payload, out ArraySegment<byte> own) && own.Offset == 0 ? own.Array : dot.Payload.ToArray());
+                    (sharesPayload && MemoryMarshal.TryGetArray(dot.Payload, out ArraySegment<byte> array) && array.Offset == 0 ? array.Array : dot.Payload.ToArray());
             state.Length = dot.Length;
             (state.Stamp, state.Generation) = (dot.Stamp, dot.Inserted);
             state.Origin = dot.Origin;
         }
 
-        bool plain = cell.Ending is null && cell.Dots.Count == 1 && cell.Slots.Count == 0 &&
-            dot is { State: DotState.Live, Patched: null, Paged: null, IsUpdate: false };
-        if (plain && cell.Deadlines.Count == 0)
+        if (hasPlainLife && cell is { Dots.Count: 1, Slots: [] } &&
+            dot is { State: DotState.Live, Patched: null, Paged: null, IsUpdate: false })
         {
-            return state;
-        }
-
-        if (plain && cell.Deadlines.Count == 1 && cell.Deadlines[0].Origin == dot.Origin &&
-            cell.Deadlines[0].IsLive && cell.Deadlines[0].Deadline != Cell.NoDeadline)
-        {
-            state.DeadlineStamp = cell.Deadlines[0].Stamp;
+            state.DeadlineStamp = own?.Stamp ?? Stamp.Zero;
             return state;
         }
 
@@ -404,11 +430,11 @@ internal struct RecordState
         {
             CellCodec.WriteIncrement(writer, ToSlot());
         }
-        else if (IsDeadline)
+        else if (IsDeadline && Stamp == Stamp.Zero)
         {
-            CellCodec.WriteExpire(writer, new CellDeadline(Origin, DeadlineStamp, Deadline));
+            CellCodec.WriteExpire(writer, RegisterEntry);
         }
-        else if (!IsCounter && (Deadline == Cell.NoDeadline || DeadlineStamp == Stamp))
+        else if (IsPlain && (Deadline == Cell.NoDeadline || DeadlineStamp == Stamp))
         {
             CellCodec.WriteSimple(writer, Dot, Deadline, Visible, Generation);
         }
@@ -437,6 +463,11 @@ internal struct RecordState
             CellDigest.WriteDeadlineDigest(writer, new CellDeadline(Origin, DeadlineStamp, Deadline));
         }
 
+        if (IsDeadline && Stamp != Stamp.Zero)
+        {
+            CellDigest.WriteDeadlineDigest(writer, new CellDeadline(Origin, Stamp, Deadline));
+        }
+
         if (IsCounter)
         {
             CellDigest.WriteSlotDigest(writer, ToSlot());
@@ -448,6 +479,25 @@ internal struct RecordState
     {
         bool counts = HasCounter;
         return new ElementValue(Visible, counts, counts ? CounterWorth : default, Deadline, IsCounter ? default : Dot);
+    }
+
+    private readonly Stamp Since => IsEmpty ? Stamp.Latest : IsDeadline ? RegisterEntry.Since : FirstDot.Stamp;
+
+    private readonly CellDeadline RegisterEntry => new(Origin, DeadlineStamp, Deadline) { Since = Generation };
+
+    private readonly void AddDeadlines(Cell cell)
+    {
+        if (!IsDeadline)
+        {
+            cell.AddOwnDeadline(new Dot(DeadlineStamp, Origin), Deadline);
+            return;
+        }
+
+        cell.AddDeadline(RegisterEntry);
+        if (Stamp != Stamp.Zero)
+        {
+            cell.AddDeadline(new CellDeadline(Origin, Stamp, Deadline) { IsCarried = true, Since = RegisterEntry.Since });
+        }
     }
 
     /// <summary>The cell usually has its own copy of the visible payload.</summary>

@@ -32,19 +32,13 @@ internal sealed class ResidentKeys(KeyspaceData data, HybridClock clock, Deadlin
     public void Admit(Shard shard, KeyEntry entry, bool mayEvict = true)
     {
         shard.AssertLocked();
-        entry.HasCountedDeadline = entry.IsCounted && entry.GivenDeadline != Cell.NoDeadline;
+        entry.HasCountedDeadline = entry.IsCounted && entry.Deadline != Cell.NoDeadline;
         MarkUsed(entry);
 
         // The store does not say when this node wrote, but it was before now.
         entry.WrittenThrough = clock.Last;
         shard.Add(entry);
         data.Ledger?.Relist(entry);
-        if (entry.Doubt is not null)
-        {
-            data.Doubts.Hide(entry);
-            shard.Account(entry);
-        }
-
         shard.QueueDeadline(entry);
         shard.PackLater(entry);
         MakeRoom(shard, mayEvict);
@@ -82,16 +76,21 @@ internal sealed class ResidentKeys(KeyspaceData data, HybridClock clock, Deadlin
         PartitionTable partitions = data.Partitions;
         entry.IsTouched = false;
         entry.Version++;
-        (bool wasCounted, bool hadDeadline) = (entry.IsCounted, entry.HasCountedDeadline);
-        bool counted = entry.IsClientKey;
-        if (counted != entry.IsCounted)
+        (bool wasIndexed, bool hadDeadline) = (entry.IsIndexed, entry.HasCountedDeadline);
+        bool counted = entry.IsCounted = entry.IsClientKey;
+        if (!counted || entry.IsRetained)
         {
-            entry.IsCounted = counted;
-            shard.Keys += counted ? 1 : -1;
-            partitions.Keys[entry.Partition] += counted ? 1 : -1;
+            SettleRetained(entry);
         }
 
-        bool hasDeadline = counted && entry.GivenDeadline != Cell.NoDeadline;
+        bool isIndexed = entry.IsIndexed;
+        if (isIndexed != wasIndexed)
+        {
+            shard.Keys += isIndexed ? 1 : -1;
+            partitions.Keys[entry.Partition] += isIndexed ? 1 : -1;
+        }
+
+        bool hasDeadline = counted && entry.Deadline != Cell.NoDeadline;
         if (hasDeadline != entry.HasCountedDeadline)
         {
             entry.HasCountedDeadline = hasDeadline;
@@ -105,15 +104,15 @@ internal sealed class ResidentKeys(KeyspaceData data, HybridClock clock, Deadlin
         }
         else if (StoredName.IsMarked(entry.Name))
         {
-            data.Databases.Settle(entry, wasCounted, hadDeadline);
+            data.Databases.Settle(entry, wasIndexed, hadDeadline);
         }
 
-        if (!counted && !entry.IsHidden && entry.Elements is { Register.IsEmpty: false } or { HasDependents: true })
+        if (!isIndexed && !entry.IsHidden && entry.Elements is { Register.IsEmpty: false } or { HasDependents: true })
         {
             data.Tombstones.Add(new Tombstone(entry, [StorageKeys.RegisterTag]));
         }
 
-        if (wasCounted && !counted)
+        if (wasIndexed && !isIndexed)
         {
             data.StoredTombstones.Relist(entry);
         }
@@ -133,7 +132,7 @@ internal sealed class ResidentKeys(KeyspaceData data, HybridClock clock, Deadlin
 
         shard.QueueDeadline(entry);
         shard.PackLater(entry);
-        shard.Deleted += wasCounted && !counted ? 1 : 0;
+        shard.Deleted += wasIndexed && !isIndexed ? 1 : 0;
         shard.MarkDirty(entry);
         shard.Account(entry);
         if (entry is { IsFlushing: false, Elements.IsFarAhead: true } or { Index.Counts.Dirty: SliceDirtyKeysMax } ||
@@ -186,6 +185,19 @@ internal sealed class ResidentKeys(KeyspaceData data, HybridClock clock, Deadlin
         .SelectMany(static index => Enumerable.Range(0, index.PageOf(0).Count).Select(at => new KeySlot(index, index.PageOf(0), at).Block))
         .Where(static block => block != 0).Select(block => KeyBlock.DeadlineIn(shard.Blocks.At(block)))
         .Where(static deadline => deadline != Cell.NoDeadline);
+
+    private void SettleRetained(KeyEntry entry)
+    {
+        bool isRetained = entry is { IsCounted: false, IsHidden: false, HoldsLiveRecords: true };
+        if (isRetained != entry.IsRetained)
+        {
+            entry.IsRetained = isRetained;
+            data.Partitions.SliceOf(StoredName.SpaceOf(entry.Name), entry.Partition).Retained += isRetained ? 1 : -1;
+            data.Partitions.HasRetained = true;
+        }
+
+        entry.AnnouncedThrough = entry.IsAnnounced ? entry.AnnouncedThrough : long.MinValue;
+    }
 
     private void MarkUsed(KeyEntry entry)
     {

@@ -137,7 +137,7 @@ internal sealed class Shard
         (uint block, SlotMarks marks) = (slot.Place, slot.Marks);
         KeyEntry entry = Blocks.Copy(hash, block);
         entry.IsCounted = true;
-        entry.HasCountedDeadline = entry.GivenDeadline != Cell.NoDeadline;
+        entry.HasCountedDeadline = entry.Deadline != Cell.NoDeadline;
         entry.IsDirty = (marks & SlotMarks.Dirty) != 0;
         entry.IsUnwritten = (marks & SlotMarks.Unwritten) != 0;
         _digests.Restore(entry);
@@ -204,7 +204,7 @@ internal sealed class Shard
     public void Add(KeyEntry entry)
     {
         Table.Add(entry);
-        Table.CountCold(entry.Index!, entry.IsCounted ? -1 : 0);
+        Table.CountCold(entry.Index!, entry.IsIndexed ? -1 : 0);
         Account(entry);
     }
 
@@ -218,7 +218,7 @@ internal sealed class Shard
     public void Drop(in KeySlot slot)
     {
         KeyEntry? entry = Table.EntryAt(slot);
-        if (entry is null or { IsCounted: true } && !slot.Index.IsDetached)
+        if (entry is null or { IsIndexed: true } && !slot.Index.IsDetached)
         {
             NoteStored(Table.HashAt(slot));
             Table.CountCold(slot.Index, 1);
@@ -251,7 +251,7 @@ internal sealed class Shard
     /// <summary>Sees to it that a key is looked at when something in it expires.</summary>
     public void QueueDeadline(KeyEntry entry)
     {
-        if (entry.HasContent && entry.Attention < entry.QueuedAttention)
+        if (entry.IndexedAttention < entry.QueuedAttention)
         {
             Deadlines.Put(entry, entry.Attention);
         }

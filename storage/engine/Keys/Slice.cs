@@ -6,7 +6,7 @@ namespace Marekvs.Storage.Engine;
 /// <summary>
 /// The counts and the digest of the keys of one space in one partition: the unit that a flush drops. Guarded by the lock of the
 /// partition's shard. Its row in the store:
-/// <code>keys i64 | keys with deadline i64 | changed through u64 | flags u8 | [0 u8 | sequence u64] | BucketSums</code>
+/// <code>keys i64 | keys with deadline i64 | changed through u64 | flags u8 | [0 u8 | sequence u64] | [retained i64] | BucketSums</code>
 /// Flag 4 is unused.
 /// </summary>
 internal sealed class Slice
@@ -14,11 +14,16 @@ internal sealed class Slice
     private const byte UnsweptFlag = 1;
     private const byte SharesObjectsFlag = 2;
     private const byte SequenceFlag = 8;
+    private const byte RetainedFlag = 16;
     private const int FlagsAt = 24;
     private const int SequenceAt = FlagsAt + 2;
 
     public long Keys;
     public long KeysWithDeadline;
+
+    /// <summary>Those of its keys that clients do not count; see <see cref="KeyEntry.IsRetained"/>. It is always current.</summary>
+    public long Retained;
+
     public BucketSums Digest;
 
     /// <summary>An upper bound of the timestamps in its records; <see cref="Stamp.Latest"/> if unknown.</summary>
@@ -58,6 +63,7 @@ internal sealed class Slice
             slice.Sequence = reader.ReadUInt64();
         }
 
+        slice.Retained = (flags & RetainedFlag) != 0 ? reader.ReadInt64() : 0;
         slice.Digest = digest;
         slice.Digest.Read(ref reader);
         return slice;
@@ -77,6 +83,7 @@ internal sealed class Slice
     {
         Keys += other.Keys;
         KeysWithDeadline += other.KeysWithDeadline;
+        Retained += other.Retained;
         ChangedThrough = Stamp.Max(ChangedThrough, other.ChangedThrough);
         WrittenThrough = ChangedThrough;
         Sequence = other.Sequence;
@@ -100,6 +107,12 @@ internal sealed class Slice
             row.WriteUInt64(Sequence);
         }
 
+        if (Retained != 0)
+        {
+            row.At(FlagsAt, 1)[0] |= RetainedFlag;
+            row.WriteInt64(Retained);
+        }
+
         Digest.Write(row, changedOnly);
     }
 
@@ -111,6 +124,6 @@ internal sealed class Slice
         row.WriteInt64(KeysWithDeadline);
         row.WriteUInt64(ChangedThrough.Value);
         row.WriteByte((byte)((AwaitedFlush > 0 ? UnsweptFlag : 0) | (SharesObjects ? SharesObjectsFlag : 0)));
-        return XxHash3.HashToUInt64(row.Written);
+        return XxHash3.HashToUInt64(row.Written, seed: Retained);
     }
 }

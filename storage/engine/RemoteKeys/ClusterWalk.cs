@@ -21,7 +21,7 @@ internal sealed class ClusterWalk(KeyspaceData data, Presence presence, EngineCa
     {
         if (call.Flushes.HasEmptied(space))
         {
-            return Touched.Count(static entry => entry.HasContent);
+            return Touched.Count(static entry => entry.IsClientKey);
         }
 
         if (surveys?.FindCount(space) is not long count)
@@ -30,7 +30,7 @@ internal sealed class ClusterWalk(KeyspaceData data, Presence presence, EngineCa
             return 0;
         }
 
-        return Math.Max(0, count + Touched.Sum(static entry => (entry.HasContent ? 1 : 0) - (entry.IsCounted ? 1 : 0)));
+        return Math.Max(0, count + Touched.Sum(static entry => (entry.IsClientKey ? 1 : 0) - (entry.IsCounted ? 1 : 0)));
     }
 
     /// <summary>See <see cref="KeyspaceCall.ScanCluster"/>.</summary>

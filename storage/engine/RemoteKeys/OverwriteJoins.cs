@@ -112,7 +112,7 @@ internal sealed class OverwriteJoins(KeyspaceData data, CausalContext context, C
             return;
         }
 
-        Cell cell = state.Hiding(null).ToCell();
+        Cell cell = state.Unhidden().ToCell();
         if (RemovalOf(entry, RecordCheck.NameIn(data.Types, suffix), cell, overwrite) is { IsEmpty: false } removal)
         {
             cell.Join(removal);

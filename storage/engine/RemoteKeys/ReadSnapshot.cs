@@ -96,7 +96,7 @@ internal sealed class ReadSnapshot(
     {
         KeyEntry? live = data.ShardOf(copy.Partition).Find(copy.Hash, copy.Name);
         _bytes += (live ?? copy).Cost + (live?.Value.PagedBytes ?? 0);
-        if (_bytes > Limits.SnapshotBytesMax || live is { Elements.IsPaged: true } or { Doubt: not null } ||
+        if (_bytes > Limits.SnapshotBytesMax || live is { Elements.IsPaged: true } or { Elements.HasEndedLife: true } ||
             data.RangeSweeps.Find(copy.Name) is not null ||
             (_bytes >= HeapRoom.AskFrom && !data.Room.Has(_bytes)))
         {

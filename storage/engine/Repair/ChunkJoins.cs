@@ -27,7 +27,6 @@ internal sealed class ChunkJoins(
     private readonly RecordJoins _joins = new(data, context, reader, tombstones, commit);
     private readonly KeyRange _ranges = new(data, reader);
     private readonly RecordWriter _scratch = new();
-    private readonly LagRecord _lag = new(context);
 
     // The entry to be, its newest stamp, and the records as they become and as they were.
     private readonly RecordWriter _body = new();
@@ -437,9 +436,8 @@ internal sealed class ChunkJoins(
     private bool TryJoin(ushort partition, in KeyChunk chunk, KeyEntry? entry, List<StoredElement> mine, VersionVector theirs)
     {
         FindChanges(partition, chunk, mine, theirs);
-        _lag.BeginRepair(entry, _newest);
         if (_changes.Count > 0 &&
-            journal.TryAppend(_body.Written, _changes.Count, _newest, Stamp.Zero, default, usesReserve: MayUseReserve(), first: _lag.Written) < 0)
+            journal.TryAppend(_body.Written, _changes.Count, _newest, Stamp.Zero, default, usesReserve: MayUseReserve()) < 0)
         {
             return false;
         }
@@ -455,7 +453,7 @@ internal sealed class ChunkJoins(
             context.Clock.Observe(_newest);
             context.Backpressure.NoteRepair();
             entry ??= data.Resident.GetOrAdd(partition, chunk.Name);
-            long deadline = entry.Deadline;
+            (LifeBounds before, Stamp added) = (KeyLives.BoundsOf(entry), Stamp.Zero);
             bool wasExpired = entry is { HasContent: true, Deadline: not Cell.NoDeadline } && entry.IsExpired(context.Times.Read().Passed);
             for (int i = 0; i < _changes.Count; i++)
             {
@@ -466,10 +464,11 @@ internal sealed class ChunkJoins(
                 }
 
                 _joins.Put(entry, suffix, state);
+                added = _ranges.IsOther(suffix) ? added : Stamp.Max(added, state.Newest);
                 TransactionTracking.AddRepaired(context, entry, state);
             }
 
-            _joins.ConcludeLate(entry, deadline, _newest);
+            _joins.Lives.Review(entry, before, added, _joins.Effects);
             if (wasExpired && !entry.HasContent)
             {
                 // The peer removed the expired key before this node did.
@@ -565,18 +564,16 @@ internal sealed class ChunkJoins(
 
     private void JoinRecord(ushort partition, ReadOnlySpan<byte> name, in StoredElement left, Cell? right, VersionVector theirs)
     {
-        RecordState known = right is null ? left.State : data.StoredTombstones.WithResets(left.State, partition, name, left.Suffix, right);
+        RecordState mine = left.State.Unhidden();
+        right?.HiddenThrough = Stamp.Zero;
+        RecordState known = right is null ? mine : data.StoredTombstones.WithResets(mine, partition, name, left.Suffix, right);
         Cell joined = CausalJoin.Of(
             known.ToCell(), right, dot => IsMine(partition, dot), dot => HasContext && theirs.Covers(dot), context.Clock.Tick());
         bool isValue = left.Suffix[0] == data.Types.Single?.Kind.Tag;
         context.Clears.Filter(partition, name, joined, isValue);
-        if (!isValue && right is not null)
-        {
-            DueElements.CancelEarlierDeadline(joined, left.State, right);
-        }
 
-        RecordState state = StateOf(left.Suffix, left.State, right, joined, partition);
-        if (IsSame(state, left.State) || (known.Cell != left.State.Cell && IsSame(state, known)))
+        RecordState state = StateOf(left.Suffix, mine, right, joined, partition);
+        if (IsSame(state, mine) || (known.Cell != mine.Cell && IsSame(state, known)))
         {
             return;
         }

@@ -57,7 +57,7 @@ internal sealed class RemovalChunks(KeyspaceData data, CausalContext context, Co
     {
         var chunk = new RecordWriter();
         var preload = new Preload(data, reader);
-        foreach (TombstoneRow row in data.StoredTombstones.In(partition).Where(static row => !row.IsOfDoubt))
+        foreach (TombstoneRow row in data.StoredTombstones.In(partition).Where(static row => !row.IsOfExpiredKey))
         {
             try
             {

@@ -20,7 +20,6 @@ internal sealed class EntryApplier(
 
     private readonly RecordJoins _joins = new(data, context, reader, tombstones, changes);
     private readonly RecordWriter _scratch = new();
-    private readonly LagRecord _lag = new(context);
     private Stamp _deferred;
 
     // The publication of the entry, and whether it has a record that only its writer can apply.
@@ -159,7 +158,7 @@ internal sealed class EntryApplier(
             section.BeginScan();
         }
 
-        if (journal.TryAppend(entry.Body, entry.Count, entry.Stamp, entry.Closed, entry.Origin, mayWait: mayWait, first: _lag.Written) is < 0 and long failure)
+        if (journal.TryAppend(entry.Body, entry.Count, entry.Stamp, entry.Closed, entry.Origin, mayWait: mayWait) is < 0 and long failure)
         {
             return failure == JournalLog.WouldWait ? null : ApplyOutcome.NoRoom;
         }
@@ -271,7 +270,6 @@ internal sealed class EntryApplier(
     {
         bool mayScan = Preload.Replaced is not null || _publication is not null;
         long resetBytes = 0;
-        _lag.BeginEntry();
         JournalEntry.RecordEnumerator records = entry.Records;
         while (records.MoveNext())
         {
@@ -286,11 +284,6 @@ internal sealed class EntryApplier(
             {
                 Preload.NeedKey(records.Partition, records.Element);
                 continue;
-            }
-
-            if (key is not null)
-            {
-                _lag.Check(entry, key);
             }
 
             // The gate looks at the keys before the join.
@@ -318,8 +311,7 @@ internal sealed class EntryApplier(
             }
             else if (key is { Elements.IsPaged: true } && records.Tag != RangeTombstone.Tag)
             {
-                mayScan |= _joins.ConcernsWholeKey(records.Tag) || _joins.MayScan(key) ||
-                    DueElements.NeedsScan(key.Elements, entry.Stamp.UnixMilliseconds);
+                mayScan |= _joins.MayExpireKey(records) || _joins.MayScan(key);
                 Preload.NeedRecord(key, _joins.SuffixOf(records));
             }
         }
@@ -375,7 +367,7 @@ internal sealed class EntryApplier(
     {
         var dot = new Dot(entry.Stamp, entry.Origin);
         TransactionTracking.AddEntry(data, context, entry);
-        _joins.BeginEntry(receivedThrough: _lag.ReceivedThrough);
+        _joins.BeginEntry();
         JournalEntry.RecordEnumerator records = entry.Records;
         while (records.MoveNext())
         {

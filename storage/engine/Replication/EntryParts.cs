@@ -39,7 +39,7 @@ internal sealed class EntryParts(KeyspaceData data, ReadOnlyMemory<byte> entry)
     {
         var part = new RecordWriter();
         whole.BeginPart(part);
-        int count = _start != default && TryAddMoment(part, whole) ? 1 : 0;
+        int count = 0;
         (_end, Items) = (_start, 0);
         var named = new JournalEntry.RecordEnumerator(whole.Body[_start.KeyAt..], count: 1);
         named.MoveNext();
@@ -81,15 +81,6 @@ internal sealed class EntryParts(KeyspaceData data, ReadOnlyMemory<byte> entry)
         part.WriteLength(record.Delta.Length);
         part.WriteBytes(record.Delta);
         Items++;
-    }
-
-    /// <summary>The writer's wall-clock time applies to all records of its entry.</summary>
-    private static bool TryAddMoment(RecordWriter part, in ReplicatedEntry whole)
-    {
-        JournalEntry.RecordEnumerator first = whole.Records;
-        bool isMoment = first.MoveNext() && JournalEntry.IsMoment(first, out _);
-        part.WriteBytes(isMoment ? first.Whole : default);
-        return isMoment;
     }
 
     /// <summary>Adds an overwrite record with as many of the remaining names as fit, and at least one.</summary>

@@ -14,27 +14,27 @@ internal sealed class RecordJoins(
 {
     private readonly RecordWriter _suffix = new(64);
     private readonly KeyRange _ranges = new(data, reader);
-    private readonly PassedDeadlines _deadlines = new(data, context, reader);
-    private readonly DueElements _due = new(data, reader);
+    private readonly ReplayedExpiry _replayed = new(context, reader);
     private readonly FlushCommit _flushes = new(data, context, changes);
     private readonly RangeJoins _trims = new(data, context);
     private OverwriteJoins? _overwrites;
     private bool _isReplay;
     private bool _isOfComparison;
-    private long _moment = long.MaxValue;
-    private long _receivedThrough = long.MaxValue;
+
+    // The time of a writer of data format 3, if its stamps were ahead of that.
+    private Stamp _moment = Stamp.Latest;
 
     /// <summary>What the joins of one entry changed.</summary>
     public CallEffects Effects { get; } = new(data, tombstones, snapshotDigests);
+
+    public KeyLives Lives { get; } = new(data, context, reader);
 
     /// <summary>The deletes that filter what is joined.</summary>
     public PendingClears Clears { get; } = snapshotDigests is null ? context.Clears : new PendingClears();
 
     /// <summary>The records of another entry follow.</summary>
     /// <param name="isOfComparison">Whether they are what came of a comparison, and not what somebody wrote.</param>
-    /// <param name="receivedThrough">See <see cref="LagRecord.ReceivedThrough"/>.</param>
-    public void BeginEntry(bool isOfComparison = false, long receivedThrough = long.MaxValue) =>
-        (_moment, _isOfComparison, _receivedThrough) = (long.MaxValue, isOfComparison, receivedThrough);
+    public void BeginEntry(bool isOfComparison = false) => (_moment, _isOfComparison) = (Stamp.Latest, isOfComparison);
 
     /// <summary>Joins one record of an entry.</summary>
     /// <param name="entry">Its key, resident.</param>
@@ -47,7 +47,7 @@ internal sealed class RecordJoins(
     {
         if (JournalEntry.IsMoment(record, out long moment))
         {
-            (_moment, _receivedThrough) = moment < 0 ? (_moment, ~moment) : (moment, _receivedThrough);
+            _moment = moment < 0 ? _moment : Stamp.FromUnixMilliseconds(Math.Max(1, moment));
             return;
         }
 
@@ -64,27 +64,30 @@ internal sealed class RecordJoins(
         }
 
         _isReplay = isReplay;
-        long deadline = entry.Deadline;
-        long then = Math.Min(_moment, stamp.UnixMilliseconds);
-        long certain = Math.Min(then, _receivedThrough);
+        bool isValue = record.Tag == data.Types.Single?.Kind.Tag;
+        bool isElement = !isValue && data.Types.KindOf(record.Tag) is not null;
+        if ((isValue || isElement) && entry.FirstDeadline <= stamp.UnixMilliseconds)
+        {
+            EndLifeBefore(entry, isValue, RecordState.Read(record.Delta).Newest);
+        }
+
+        LifeBounds before = isElement ? default : KeyLives.BoundsOf(entry);
         if (OverwriteRecord.Is(record.Tag, record.Element))
         {
             (_overwrites ??= new OverwriteJoins(data, context, reader, this)).Join(entry, new OverwriteRecord(record.Element));
         }
         else if (record.Tag == LargeValueRecord.Tag)
         {
-            ReplayLargeValue(entry, record.Delta, then, certain);
+            ReplayLargeValue(entry, record.Delta);
         }
         else if (!CellCodec.IsPatch(record.Delta) || !TryPatch(entry, record.Tag, CellCodec.Read(record.Delta).Dots[0]))
         {
-            _deadlines.MakeWay(entry, then, certain, isOwn: _isReplay, Effects);
-            _due.RemoveBefore(entry, certain, isReplay && !_isOfComparison ? Stamp.Latest : stamp, record.Tag, record.Element, Effects);
-            Join(entry, record.Tag, record.Element, record.Delta, stamp, certain);
+            Join(entry, record.Tag, record.Element, record.Delta, stamp);
         }
 
-        if (!isReplay || _isOfComparison)
+        if (!isElement)
         {
-            _deadlines.Conclude(entry, then, Math.Max(context.Times.Read().Passed, then), Effects, PassedDeadlines.BringsNothingNewer(entry, deadline, stamp));
+            Lives.Review(entry, before, newest: Stamp.Zero, Effects);
         }
     }
 
@@ -107,17 +110,15 @@ internal sealed class RecordJoins(
 
     public ValueReceiver LargeValues => field ??= new ValueReceiver(data, Effects);
 
-    /// <summary>Whether a record of this tag can delete a collection or change its deadline.</summary>
-    public bool ConcernsWholeKey(byte tag) => tag is JournalEntry.ClearTag or StorageKeys.RegisterTag || tag == data.Types.Single?.Kind.Tag;
+    /// <summary>Whether a record may give its key a deadline that has passed, so that the key is searched for later elements.</summary>
+    public bool MayExpireKey(in JournalEntry.RecordEnumerator record) => record.Tag == data.Types.Single?.Kind.Tag ||
+        (record.Tag == StorageKeys.RegisterTag && CellCodec.Read(record.Delta).Deadlines
+            .Any(entry => !entry.IsLive || entry.Deadline <= context.LatestAcceptable.UnixMilliseconds));
 
     /// <summary>Whether joining an element into a paged collection may read others: the key is about to expire, or a Redis replica
     /// has to be sent the effect.</summary>
-    public bool MayScan(KeyEntry entry) => changes.Propagate is not null || entry.Doubt is not null || !entry.HasContent ||
+    public bool MayScan(KeyEntry entry) => changes.Propagate is not null || entry.Elements is { HasEndedLife: true } || !entry.HasContent ||
         entry.IsExpired(context.LatestAcceptable.UnixMilliseconds);
-
-    /// <summary>Concludes the join of records that are no entry's: however old they are, they come now.</summary>
-    public void ConcludeLate(KeyEntry entry, long deadlineBefore, Stamp newest) =>
-        _deadlines.Conclude(entry, then: 0, context.Times.Read().Passed, Effects, PassedDeadlines.BringsNothingNewer(entry, deadlineBefore, newest));
 
     /// <summary>Notes what an entry says that lies beyond the applied vector.</summary>
     /// <param name="record">A record of the entry.</param>
@@ -167,7 +168,9 @@ internal sealed class RecordJoins(
             return;
         }
 
-        Effects.Set(entry, suffix, _deadlines.Shown(entry, suffix[0], Clears.MayHaveRanges ? _trims.Filter(Clears, entry, suffix, state) : state));
+        RecordState joined = Clears.MayHaveRanges ? _trims.Filter(Clears, entry, suffix, state) : state;
+        bool isElement = suffix[0] != StorageKeys.RegisterTag && suffix[0] != data.Types.Single?.Kind.Tag;
+        Effects.Set(entry, suffix, joined.Hiding(isElement ? entry.Cut : Stamp.Zero));
         entry.Incoming = entry.Incoming?.Without(entry.Value);
     }
 
@@ -175,12 +178,8 @@ internal sealed class RecordJoins(
     /// <exception cref="Abstractions.Storage.StorageException">The store failed, and nothing has changed.</exception>
     public void Publish(PublishRecord record, KeyEntry result, KeyEntry key)
     {
-        long deadline = key.Deadline;
         new Publication(data, context, reader, record, result, key).Apply(Effects);
-        if (!context.IsReplaying)
-        {
-            ConcludeLate(key, deadline, record.Dot.Stamp);
-        }
+        Lives.Review(key, LifeBounds.None, newest: Stamp.Zero, Effects);
     }
 
     /// <summary>Joins a delete of a key or of everything; a key that there is is resident.</summary>
@@ -203,8 +202,10 @@ internal sealed class RecordJoins(
         context.Remember(clear);
         if (shard.Find(data.HashOf(clear.Name), clear.Name) is { } entry)
         {
+            LifeBounds before = KeyLives.BoundsOf(entry);
             ClearKey(entry, clear.Vector.Common);
             RemoveAnchored(entry, clear.Vector);
+            Lives.Review(entry, before, newest: Stamp.Zero, Effects);
         }
     }
 
@@ -235,7 +236,27 @@ internal sealed class RecordJoins(
         return true;
     }
 
-    private void ReplayLargeValue(KeyEntry entry, ReadOnlySpan<byte> record, long then, long certain)
+    /// <summary>Content that was written after a deadline is about to be joined. What that has ended is purged if it may be,
+    /// and otherwise hidden.</summary>
+    private void EndLifeBefore(KeyEntry entry, bool isValue, Stamp written)
+    {
+        if (_isReplay && !_isOfComparison)
+        {
+            _replayed.PurgeBefore(entry, isValue, Stamp.Min(written, _moment), Effects);
+        }
+        else if (written > entry.Life.End && snapshotDigests is null && context.PurgeRule.MayPurge(entry))
+        {
+            context.NoteReaped(entry.Partition);
+            Effects.Vanish(entry);
+        }
+
+        if (!isValue)
+        {
+            Lives.Review(entry, KeyLives.BoundsOf(entry), written, Effects);
+        }
+    }
+
+    private void ReplayLargeValue(KeyEntry entry, ReadOnlySpan<byte> record)
     {
         if (LargeValueRecord.IsPart(record))
         {
@@ -243,15 +264,12 @@ internal sealed class RecordJoins(
             return;
         }
 
-        // First, because the record may prolong the life of a value that has expired.
         Cell brought = LargeValues.Resolve(entry, record);
         RecordKind kind = data.Types.Single!.Kind;
-        _deadlines.MakeWay(entry, then, certain, isOwn: _isReplay, Effects);
-        _due.RemoveBefore(entry, certain, Stamp.Latest, kind.Tag, element: default, Effects);
-        Put(entry, [kind.Tag], Joined(entry.Value.Hiding(null), brought, kind, entry));
+        Put(entry, [kind.Tag], Joined(entry.Value.Unhidden(), brought, kind, entry));
     }
 
-    private void Join(KeyEntry entry, byte tag, ReadOnlySpan<byte> element, ReadOnlySpan<byte> delta, Stamp stamp, long then)
+    private void Join(KeyEntry entry, byte tag, ReadOnlySpan<byte> element, ReadOnlySpan<byte> delta, Stamp stamp)
     {
         if (tag == JournalEntry.ClearTag)
         {
@@ -267,14 +285,14 @@ internal sealed class RecordJoins(
                 Adopt(clear.Entries);
             }
 
-            ClearKey(entry, clear, then);
+            ClearKey(entry, clear);
             RemoveAnchored(entry, delete);
             return;
         }
 
         if (tag == StorageKeys.RegisterTag)
         {
-            RecordState register = Joined(entry.Elements?.Register ?? default, delta, kind: null, entry);
+            RecordState register = Joined((entry.Elements?.Register ?? default).Unhidden(), delta, kind: null, entry);
             Effects.Set(entry, [tag], register);
             return;
         }
@@ -290,7 +308,7 @@ internal sealed class RecordJoins(
                 return;
             }
 
-            RecordState value = Joined(WithResets(entry, [tag], entry.Value.Hiding(null), delta), delta, kind, entry);
+            RecordState value = Joined(WithResets(entry, [tag], entry.Value.Unhidden(), delta), delta, kind, entry);
             context.Counters.Note(entry, element, entry.Value, value);
             Put(entry, [tag], value);
             return;
@@ -302,14 +320,14 @@ internal sealed class RecordJoins(
             reader.LoadElement(entry, _suffix.ToArray());
         }
 
-        RecordState old = (entry.Elements?.Get(_suffix.Written) ?? default).Hiding(null);
+        RecordState old = (entry.Elements?.Get(_suffix.Written) ?? default).Unhidden();
         RecordState joined = IsNext(old, delta, kind, entry.Partition, out _, out _, out _)
             ? RecordState.Read(delta)
             : Joined(WithResets(entry, _suffix.Written, old, delta), delta, kind, entry);
         if (!joined.IsEmpty || !old.IsEmpty)
         {
             context.Counters.Note(entry, element, old, joined);
-            Put(entry, _suffix.Written, _isReplay ? joined : DueElements.WithoutEarlierDeadline(joined, _moment));
+            Put(entry, _suffix.Written, joined);
         }
     }
 
@@ -333,7 +351,8 @@ internal sealed class RecordJoins(
         in RecordState old, ReadOnlySpan<byte> delta, RecordKind kind, ushort partition, out Dot dot, out long deadline,
         out ReadOnlySpan<byte> payload)
     {
-        if (!CellCodec.TryReadSimple(delta, out dot, out deadline, out payload) || !old.IsPlain ||
+        if (!CellCodec.TryReadSimple(delta, out dot, out deadline, out payload, out Stamp inserted) || !old.IsPlain ||
+            (inserted != Stamp.Zero && kind.InsertionOrderMax == 0) ||
             kind.Merge is not null || kind.IsAmendment is not null || !Clears.Spares(dot))
         {
             return false;
@@ -381,6 +400,16 @@ internal sealed class RecordJoins(
             CellRoots.RemoveRootless(brought, cell, root => context.IsApplied(partition, root));
         }
 
+        if (!_isReplay)
+        {
+            brought.DropPurgedTotals(cell, dot => context.IsApplied(partition, dot));
+        }
+
+        foreach (CellDeadline given in _moment == Stamp.Latest ? [] : brought.Deadlines.ToArray())
+        {
+            brought.AddDeadline(given with { Since = Stamp.Min(given.Since, _moment) });
+        }
+
         cell.Join(brought);
         if (snapshotDigests is null)
         {
@@ -389,7 +418,8 @@ internal sealed class RecordJoins(
 
         RecordState state = RecordState.From(cell);
         return kind?.Merge is not null && old.Payload is not null && state.Payload is not null &&
-            brought.TryGetVisible(out CellDot theirs) && (!_isOfComparison || MergedPayloads.IsLeft(old.ToCell(), cell))
+            brought.TryGetVisible(out CellDot theirs) &&
+            (_isOfComparison ? MergedPayloads.IsLeft(old.ToCell(), cell) : (old.Stamp > entry.Cut) == (theirs.Stamp > entry.Cut))
             ? state.Amended(MergedPayloads.Of(kind, old.Visible, theirs.Payload.Span))
             : state;
     }
@@ -426,23 +456,22 @@ internal sealed class RecordJoins(
     private bool IsKnown(ushort partition, Dot dot) =>
         !context.Faults.HasFlag(ReplicationFault.ApplyTwice) && context.IsApplied(partition, dot);
 
-    /// <summary>Takes out of a collection what a clear vector covers, element by element where much stays. If the time of the
-    /// delete is given, the counters that had expired by then go too.</summary>
-    public void ClearKey(KeyEntry entry, VersionVector clear, long then = long.MinValue)
+    /// <summary>Takes out of a collection what a clear vector covers, element by element where much stays. </summary>
+    public void ClearKey(KeyEntry entry, VersionVector clear)
     {
         if (entry.IsDamaged)
         {
             Effects.EmptyElements(entry);
         }
 
-        if (entry.Elements is not { IsBlank: false } elements || TryEmpty(entry, clear, then))
+        if (entry.Elements is not { IsBlank: false } elements || TryEmpty(entry, clear))
         {
             return;
         }
 
         foreach ((byte[] suffix, RecordState state) in reader.ElementsOf(entry))
         {
-            RecordState left = DueElements.Cleared(state, clear, then);
+            RecordState left = state.Cleared(clear);
             if (IsSame(left, state))
             {
                 continue;
@@ -461,7 +490,7 @@ internal sealed class RecordJoins(
 
     /// <summary>Nearly always a delete leaves nothing, or the little that was written beside it. Then the collection goes in one step,
     /// without bringing a paged one in, and that little is put back.</summary>
-    private bool TryEmpty(KeyEntry entry, VersionVector clear, long then)
+    private bool TryEmpty(KeyEntry entry, VersionVector clear)
     {
         List<StoredElement> spared = [];
         DeleteScan? scan = Preload.FindScan(entry);
@@ -469,7 +498,7 @@ internal sealed class RecordJoins(
         long covered = candidates is null ? 0 : scan!.Covered;
         foreach ((byte[] suffix, RecordState state) in candidates ?? _ranges.ElementsOf(entry))
         {
-            RecordState left = DueElements.Cleared(state, clear, then);
+            RecordState left = state.Cleared(clear);
             if (left.IsEmpty)
             {
                 covered++;
@@ -500,11 +529,5 @@ internal sealed class RecordJoins(
     }
 
     /// <summary>Whether a clear vector took nothing away; it can do nothing else.</summary>
-    public static bool IsSame(in RecordState left, in RecordState before)
-    {
-        Cell now = left.ToCell();
-        Cell then = before.ToCell();
-        return now.Dots.Count == then.Dots.Count && now.Slots.Count == then.Slots.Count &&
-            now.Deadlines.Count == then.Deadlines.Count;
-    }
+    public static bool IsSame(in RecordState left, in RecordState before) => left.ToCell().Size == before.ToCell().Size;
 }

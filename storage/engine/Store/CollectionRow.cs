@@ -6,9 +6,10 @@ namespace Marekvs.Storage.Engine;
 /// What a head row says of the key's element rows, so that neither a count nor a delete has to read them.
 /// <code>
 /// flags varint (1: some element is a counter, or once was) | n u8 | n x { tag u8, count varint } | digest u64 | payload bytes varint
-/// | under flag 2: a time before which no element expires, i64 | under flag 4: digest seed i64 | under flag 8: see Restamp
+/// | under flag 2: a time before which no element expires, i64 | under flag 4: digest seed i64
+/// | under flag 128: the oldest stamp u64 | under flag 8: see Restamp
 /// | under flag 16, in format 3: four unused bytes
-/// Flag 32 says that there are no rows of runs.
+/// Flag 32 says that there are no rows of runs, and flag 64 that elements may be hidden.
 /// </code>
 /// </summary>
 internal sealed record CollectionRow(
@@ -19,6 +20,14 @@ internal sealed record CollectionRow(
     private const int SeedFlag = 4;
     private const int RestampFlag = 8;
     private const int NoRunsFlag = 32;
+    private const int HidesFlag = 64;
+    private const int OldestFlag = 128;
+
+    /// <inheritdoc cref="Collection.MayHide"/>
+    public bool MayHide { get; init; }
+
+    /// <summary>See <see cref="Collection.Oldest"/>; zero if it is unknown.</summary>
+    public Stamp Oldest { get; init; }
 
     /// <inheritdoc cref="Collection.DigestSeed"/>
     public long DigestSeed { get; init; }
@@ -49,6 +58,8 @@ internal sealed record CollectionRow(
             DigestSeed = elements.DigestSeed,
             Restamp = elements.Restamp,
             HasNoRuns = !elements.HasRuns,
+            MayHide = elements.MayHide,
+            Oldest = elements.Oldest,
         };
     }
 
@@ -68,6 +79,8 @@ internal sealed record CollectionRow(
             PayloadBytes = (long)reader.ReadVarint(),
             NextDeadline = (flags & DeadlinesFlag) != 0 ? reader.ReadInt64() : Cell.NoDeadline,
             DigestSeed = (flags & SeedFlag) != 0 ? reader.ReadInt64() : 0,
+            Oldest = (flags & OldestFlag) != 0 ? new Stamp(reader.ReadUInt64()) : Stamp.Zero,
+            MayHide = (flags & HidesFlag) != 0,
             Restamp = (flags & RestampFlag) != 0 ? Restamp.Read(row[reader.Position..]) : null,
             HasNoRuns = (flags & NoRunsFlag) != 0,
         };
@@ -77,7 +90,7 @@ internal sealed record CollectionRow(
     {
         row.WriteLength((HasCounters ? CountersFlag : 0) | (NextDeadline != Cell.NoDeadline ? DeadlinesFlag : 0) |
             (DigestSeed != 0 ? SeedFlag : 0) | (Restamp is null ? 0 : RestampFlag) |
-            (HasNoRuns ? NoRunsFlag : 0));
+            (HasNoRuns ? NoRunsFlag : 0) | (MayHide ? HidesFlag : 0) | (Oldest == Stamp.Zero ? 0 : OldestFlag));
         row.WriteByte((byte)Counts.Count);
         foreach ((byte tag, long count) in Counts)
         {
@@ -95,6 +108,11 @@ internal sealed record CollectionRow(
         if (DigestSeed != 0)
         {
             row.WriteInt64(DigestSeed);
+        }
+
+        if (Oldest != Stamp.Zero)
+        {
+            row.WriteUInt64(Oldest.Value);
         }
 
         Restamp?.Write(row);

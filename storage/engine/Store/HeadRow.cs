@@ -8,6 +8,7 @@ namespace Marekvs.Storage.Engine;
 /// flags varint
 /// 0x001 type order u8
 /// 0x002 deadline i64
+/// 0x004 (no field) the key is retained; its deadline is 0 unless it has been announced
 /// 0x008 length varint | the collection's register, a cell
 /// 0x080 object ID u64 | length varint | CollectionRow
 /// 0x200 length varint | a StoredValue for each payload of the value that is stored in pages, and for each incoming one
@@ -26,6 +27,7 @@ internal ref struct HeadRow()
     {
         Type = 0x001,
         Deadline = 0x002,
+        Retained = 0x004,
         Register = 0x008,
         Value = 0x010,
         Bundle = 0x020,
@@ -36,11 +38,14 @@ internal ref struct HeadRow()
         All = 0x3FF,
     }
 
-    /// <summary>The type that readers see. Null for a key that is not counted, because it has only tombstones or hidden records.</summary>
+    /// <summary>The type that readers see. Null for a key that is not indexed, such as one with only tombstones.</summary>
     public byte? TypeOrder { get; set; }
 
     /// <summary>See <see cref="KeyEntry.Deadline"/>.</summary>
     public long Deadline { get; set; } = Cell.NoDeadline;
+
+    /// <summary>See <see cref="KeyEntry.IsRetained"/>.</summary>
+    public bool IsRetained { get; set; }
 
     public ReadOnlySpan<byte> Register { get; set; }
 
@@ -87,6 +92,7 @@ internal ref struct HeadRow()
             Bundle = reader.ReadRest(),
             HasCounters = fields.HasFlag(Fields.Counters),
             HasLargeValue = fields.HasFlag(Fields.LargeValue),
+            IsRetained = fields.HasFlag(Fields.Retained),
         };
         return head.Present() == fields && !head.IsEmpty ? head : throw new RecordFormatException("a head row does not match its flags");
     }
@@ -141,6 +147,7 @@ internal ref struct HeadRow()
     private readonly Fields Present() =>
         (TypeOrder is null ? 0 : Fields.Type) |
         (Deadline == Cell.NoDeadline ? 0 : Fields.Deadline) |
+        (IsRetained ? Fields.Retained : 0) |
         (Register.IsEmpty ? 0 : Fields.Register) |
         (ObjectId == 0 ? 0 : Fields.Object) |
         (PagedValues.IsEmpty ? 0 : Fields.PagedValues) |

@@ -34,7 +34,7 @@ internal sealed class KeyReader(KeyspaceData data, IStore store, ElementReader e
         using IStoreScan scan = store.Scan(StorageKeys.Head(space, hash), StorageKeys.Head(space, hash + 1));
         while (scan.MoveNext())
         {
-            if (HeadRow.Read(scan.Value).TypeOrder is not null)
+            if (HeadRow.Read(scan.Value) is { TypeOrder: not null, IsRetained: false })
             {
                 return Decode(new ColdKey(hash, KeyHash.PartitionOf(hash), StorageKeys.NameIn(scan.Key).ToArray()).HeadOnly(), scan.Value);
             }
@@ -65,7 +65,7 @@ internal sealed class KeyReader(KeyspaceData data, IStore store, ElementReader e
     {
         if (row.IsEmpty || key.Name.Length > KeyBlock.NameBytesMax ||
             HeadRow.Read(row) is not { TypeOrder: not null, Bundle.IsEmpty: false, Value.IsEmpty: true, HasLargeValue: false, PagedValues.IsEmpty: true } head ||
-            StoredDoubts.Find(head, value: default) is not null ||
+            head.IsRetained || (head.Deadline == Cell.NoDeadline && !head.Register.IsEmpty) ||
             ViewBundle(head, RegisterOf(head), checksRows: false) is not { Tree.Count: >= ElementTree.MeasuredFrom } elements)
         {
             return null;
@@ -154,14 +154,13 @@ internal sealed class KeyReader(KeyspaceData data, IStore store, ElementReader e
         }
 
         entry.HasLargeValueRow = head.HasLargeValue;
-        entry.Doubt = StoredDoubts.Find(head, entry.Value);
-
-        // Only a collection that is read whole can hide its old elements.
-        long nextDeadline = head.HasCollection ? ReadCollection(entry, head, key.SkipsElements && entry.Doubt is null) : Cell.NoDeadline;
-
-        // Content that was hidden when the row was written is visible now, but is counted only from the key's next change on.
-        entry.IsCounted = head.TypeOrder is not null && entry.HasContent;
-        entry.StoredAttention = entry.IsCounted ? Math.Min(entry.Attention, nextDeadline) : Cell.NoDeadline;
+        long nextDeadline = head.HasCollection ? ReadCollection(entry, head, key.SkipsElements) : Cell.NoDeadline;
+        entry.IsRetained = head.IsRetained;
+        entry.IsCounted = head is { TypeOrder: not null, IsRetained: false } && entry.HasContent;
+        entry.AnnouncedThrough = head is { IsRetained: true, Deadline: not 0 } ? head.Deadline : long.MinValue;
+        entry.StoredAttention = entry.IsCounted
+            ? Math.Min(Math.Min(head.Deadline, entry.Elements?.NextDeadline ?? Cell.NoDeadline), nextDeadline)
+            : entry.IsRetained ? entry.Attention : Cell.NoDeadline;
         return true;
     }
 
@@ -182,6 +181,7 @@ internal sealed class KeyReader(KeyspaceData data, IStore store, ElementReader e
         {
             (elements.ObjectId, elements.Register, elements.DigestSum) = (objectId, register, summary.DigestSum);
             (elements.DigestSeed, elements.Restamp, elements.StoredBytes) = (summary.DigestSeed, summary.Restamp, summary.PayloadBytes);
+            elements.Oldest = summary.Oldest;
             return entry.Elements = elements;
         }
 

@@ -27,11 +27,16 @@ internal sealed class KeyRows(KeyTypeCatalog types, int bundledMax, WriteBatch b
     /// <returns>Whether it has a large value now.</returns>
     public bool WriteKey(KeyEntry entry, SavedValues? saved)
     {
-        DeadlineRow.Move(batch, _key, entry.Partition, entry.Name, entry.StoredAttention, entry.HasContent ? entry.Attention : Cell.NoDeadline);
+        DeadlineRow.Move(batch, _key, entry.Partition, entry.Name, entry.StoredAttention, entry.IndexedAttention);
 
-        // Hidden elements are visible while they are written, but do not make their key count.
-        byte? type = entry is { Doubt: not null, IsCounted: false } or { IsHidden: true } ? null : types.TypeOf(entry)?.Order;
-        var head = new HeadRow { TypeOrder = type, Deadline = entry.Deadline, Value = Encode(saved?.Record ?? entry.Value, _value) };
+        var head = new HeadRow
+        {
+            // Listings skip a retained key as an expired one.
+            TypeOrder = entry.IsHidden ? null : types.TypeOf(entry)?.Order ?? (entry.IsRetained ? byte.MaxValue : null),
+            Deadline = entry is { IsRetained: true, IsAnnounced: false } ? 0 : entry.Deadline,
+            IsRetained = entry.IsRetained,
+            Value = Encode(saved?.Record ?? entry.Value, _value),
+        };
         if (saved is not null)
         {
             _paged.Clear();

@@ -107,7 +107,7 @@ internal sealed class LoadedRows
     {
         Slice slice = _sums.SliceOf(StoredName.SpaceOf(entry.Name), entry.Partition);
         slice.Keys++;
-        slice.KeysWithDeadline += entry.GivenDeadline != Cell.NoDeadline ? 1 : 0;
+        slice.KeysWithDeadline += entry.Deadline != Cell.NoDeadline ? 1 : 0;
         FirstDeadline = Math.Min(FirstDeadline, entry.Attention);
         if (_data.Ledger is { } ledger)
         {

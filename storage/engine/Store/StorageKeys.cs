@@ -48,8 +48,8 @@ internal static class StorageKeys
     /// <summary>The tag of a collection's own record: clear vector and time-to-live register.</summary>
     public const byte RegisterTag = (byte)'m';
 
-    /// <summary>Stands for a deadline that something came late to, in the rows of <see cref="TombstoneSpace"/>.</summary>
-    public const byte LateTag = 0;
+    /// <summary>Stands for the expired content of a key, in the rows of <see cref="TombstoneSpace"/>.</summary>
+    public const byte ExpiredTag = 0;
 
     /// <summary>Stands for a key's <see cref="IncomingValues"/> there.</summary>
     public const byte IncomingTag = 1;

@@ -26,6 +26,12 @@ internal sealed class PurgeRule(CausalContext context)
     public bool MayPurge(Stamp since, long end) =>
         IsUnknownToAbsent(since) && end <= context.ReapedThrough && IsUnknownToAbsent(since);
 
+    /// <summary>The same within a key, whose partition may lag.</summary>
+    public bool MayPurge(KeyEntry entry, Stamp since, long end) => MayPurge(since, end) && end <= context.ReapedThroughOf(entry);
+
+    /// <summary>Whether an expired key may be purged whole.</summary>
+    public bool MayPurge(KeyEntry entry) => MayPurge(entry, entry.Oldest, entry.Deadline);
+
     /// <summary>Takes the tombstones that may be purged out of a record.</summary>
     public void Prune(Cell cell, ushort partition)
     {
@@ -78,14 +84,8 @@ internal sealed class PurgeRule(CausalContext context)
     public bool MayPurgeSome(TombstoneGroup group) => !context.Presence.IsWhole(group.Partition) ||
         IsDue(group.Partition, group.Origin, group.LatestSince, group.Oldest);
 
-    public bool MayPurge(TombstoneRow row)
-    {
-        // A stable deadline need not be final yet.
-        (ushort partition, Stamp stamp) = (row.Key.Partition, row.Stamp);
-        bool isOpen = row.IsOfDoubt && context.Presence.IsWhole(partition) &&
-            stamp.UnixMilliseconds > context.ReapedThrough;
-        return !isOpen && (!context.Presence.IsWhole(partition) || IsDue(partition, row.Key.Origin, row.Since, stamp));
-    }
+    public bool MayPurge(TombstoneRow row) =>
+        !context.Presence.IsWhole(row.Key.Partition) || IsDue(row.Key.Partition, row.Key.Origin, row.Since, row.Stamp);
 
     /// <summary>Whether a final removal or a counter reset may be purged.</summary>
     /// <param name="partition">Its partition.</param>
@@ -105,9 +105,9 @@ internal sealed class PurgeRule(CausalContext context)
     public bool IsRetained(PendingClear delete) => delete.Vector.AnchorsSince != Stamp.Zero &&
         !IsDue(delete.Partition, origin: default, delete.Vector.AnchorsSince, delete.Stamp);
 
-    private static bool IsUnknown(Stamp since, Stamp known) => known == Stamp.Zero || since > known;
+    public bool IsUnknownToAbsent(Stamp since) => IsUnknown(since, context.AbsentKnowThrough);
 
-    private bool IsUnknownToAbsent(Stamp since) => IsUnknown(since, context.AbsentKnowThrough);
+    private static bool IsUnknown(Stamp since, Stamp known) => known == Stamp.Zero || since > known;
 
     /// <summary>Reads what is stable and what absent members can know, so that both hold together.</summary>
     private (Stamp Stable, Stamp Known) BoundsIn(ushort partition)

@@ -5,7 +5,7 @@ namespace Marekvs.Storage.Engine;
 
 /// <summary>
 /// The tombstones for which the <see cref="TombstoneTable"/> has no room. Each is only a <see cref="TombstoneRow"/>,
-/// so its key can be unloaded. A final removal (XACK) or a doubted deadline stays in its record, where local writes
+/// so its key can be unloaded. A final removal (XACK) or expired content stays in its record, where local writes
 /// find it. A counter reset moves into its row, so it outlives its key; a peer's counter slot is joined with it first.
 /// </summary>
 /// <remarks>The partition's shard is locked, unless a member says otherwise.</remarks>
@@ -105,11 +105,6 @@ internal sealed class StoredTombstones(KeyspaceData data)
                     data.Tombstones.Add(new Tombstone(entry, at.Suffix.ToArray()));
                 }
             }
-        }
-
-        if (entry.Doubt is not null)
-        {
-            data.Tombstones.Add(new Tombstone(entry, [StorageKeys.LateTag]));
         }
     }
 

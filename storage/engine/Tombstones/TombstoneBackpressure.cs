@@ -53,7 +53,7 @@ internal sealed class TombstoneBackpressure(KeyspaceData data, CausalContext con
 
     /// <summary>A TTL or a partial update waits for its value as a tombstone does.</summary>
     private static bool NeedsValue(Cell delta) =>
-        !delta.IsVisible && (delta.Dots.Any(static dot => dot.State == DotState.Added) || delta.Deadlines.Any(static deadline => deadline.IsLive));
+        !delta.IsVisible && (delta.Dots.Any(static dot => dot.State == DotState.Added) || delta.Deadlines.Any(static deadline => deadline is { IsLive: true, IsCarried: false }));
 
     private bool IsEarly(ushort partition, Cell delta, Origin writer)
     {

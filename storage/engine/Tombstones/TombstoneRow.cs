@@ -25,7 +25,7 @@ internal readonly record struct TombstoneKey(ulong Hash, byte[] Name, byte[] Suf
 /// The store's row for a tombstone. Its value is one of:
 /// <code>
 /// empty                       the record is in the TombstoneTable
-/// [since u64] timestamp u64   the record has a final removal, or the key a doubted deadline
+/// [since u64] timestamp u64   the record has a final removal or expired content, or the key has
 /// Cell                        one counter slot that is reset, and has been taken out of its record
 /// </code>
 /// </summary>
@@ -36,8 +36,11 @@ internal readonly record struct TombstoneRow(TombstoneKey Key, byte[] Value)
 
     public bool IsReset => Key.Origin != default;
 
-    /// <summary>Whether it marks a key with a doubted deadline, and names no record.</summary>
-    public bool IsOfDoubt => Key.Suffix is [StorageKeys.LateTag];
+    /// <summary>Whether it marks a key with expired content, and names no record.</summary>
+    public bool IsOfExpiredKey => Key.Suffix is [StorageKeys.ExpiredTag];
+
+    /// <summary>Whether data format 3 has left such a key, and has not stored what is hidden in it.</summary>
+    public bool NeedsMigration => IsOfExpiredKey && Value.Length < 2 * sizeof(ulong);
 
     /// <summary>The timestamp that has to be stable before the row is purged. A listed row has none.</summary>
     public Stamp Stamp => IsReset

@@ -3,7 +3,7 @@ using Marekvs.Abstractions.Crdt;
 namespace Marekvs.Storage.Engine;
 
 /// <summary>Keeps the <see cref="TombstoneTable"/> within its limit, by turning counter resets, final removals and
-/// doubts into <see cref="StoredTombstones"/>. The shards of their keys are locked.</summary>
+/// expired content into <see cref="StoredTombstones"/>. The shards of their keys are locked.</summary>
 internal sealed class TombstoneSpill(KeyspaceData data, CausalContext context)
 {
     /// <summary>Stores the excess of the records that a committed change has marked, and unmarks them.</summary>
@@ -21,8 +21,34 @@ internal sealed class TombstoneSpill(KeyspaceData data, CausalContext context)
         marked.RemoveRange(kept, marked.Count - kept);
     }
 
-    /// <summary>Stores the doubt of a key if the table needs the room.</summary>
-    public bool TryStoreDoubt(KeyEntry entry) => MayStore(entry) && data.Doubts.TryStore(entry);
+    /// <summary>Takes the tombstone of expired content out of the table, until no absent member can know a timestamp.
+    /// </summary>
+    /// <remarks>A cached key needs none: its content goes with the copy.</remarks>
+    public void Retain(Tombstone record, Stamp since)
+    {
+        if (MayStore(record.Entry))
+        {
+            data.StoredTombstones.Add(record, since, since);
+        }
+        else if (context.HasPeers)
+        {
+            data.Tombstones.Remove(record);
+        }
+    }
+
+    /// <summary>Stores the tombstone of expired content if the table needs the room.</summary>
+    public bool TryStoreExcess(Tombstone record)
+    {
+        KeyEntry entry = record.Entry;
+        if (!data.Tombstones.IsHalfFull || !MayStore(entry) || entry.Elements?.PendingCut is not null)
+        {
+            return false;
+        }
+
+        // All of it was written before now.
+        data.StoredTombstones.Add(record, context.Clock.Last, since: context.Clock.Last);
+        return true;
+    }
 
     /// <summary>Moves the resets out of a record. That changes no digest and nothing visible, but the key must be
     /// settled afterwards.</summary>
@@ -83,12 +109,16 @@ internal sealed class TombstoneSpill(KeyspaceData data, CausalContext context)
     private bool MayStore(KeyEntry entry) =>
         !entry.IsDropped && context.HasPeers && context.Presence.IsHeldOrMoving(entry.Partition);
 
+    private bool HoldsOnlyExpired(Tombstone record) =>
+        (record.Suffix[0] == data.Types.Single?.Kind.Tag ? record.Entry.Value : record.Entry.Elements?.Get(record.Suffix))
+            is { IsHiding: true, Cell.HasMarkers: false };
+
     /// <returns>Whether the record no longer belongs in the table.</returns>
     private bool TryStoreExcess(Tombstone record, int added)
     {
-        if (Tombstones.IsLate(record.Suffix))
+        if (Tombstones.IsExpired(record.Suffix) || (data.Tombstones.IsHalfFull && HoldsOnlyExpired(record)))
         {
-            return TryStoreDoubt(record.Entry);
+            return TryStoreExcess(record);
         }
 
         (long weight, long weightMax) = (data.Tombstones.Weight + added, data.Tombstones.WeightMax);

@@ -8,8 +8,8 @@ namespace Marekvs.Storage.Engine;
 /// <summary>
 /// Knows every record that holds what no reader sees, and forgets it when it has nothing left to say: tombstones of
 /// removals that overtook what they remove once that has arrived, counters that were reset once every node knows of the
-/// reset, deadlines without a value once they have passed everywhere, deadlines that came late once nobody can have
-/// cancelled them unheard. Nothing is journaled, for that changes how a
+/// reset, deadlines without a value once they have passed everywhere, expired content once nobody can
+/// renew it. Nothing is journaled, for that changes how a
 /// record is written down, not what it says. Until then the key stays in memory: without content it could not be found in
 /// the store. Across restarts the store lists such records.
 /// </summary>
@@ -19,27 +19,17 @@ internal sealed class TombstoneSweeper(
     /// <summary>A round ends when so many records had to stay: the others will hardly do better.</summary>
     private const int KeptPerRoundMax = 2000;
 
-    private const int SweepStepsPerRound = 64;
-
     private readonly CallEffects _effects = new(data, tombstones);
-    private readonly PassedDeadlines _deadlines = new(data, context, reader);
     private readonly Preload _preload = new(data, reader);
-    private readonly Dictionary<KeyEntry, ExpirySweep> _sweeps = [];
     private readonly TombstoneSpill _spill = new(data, context);
     private StoredTombstoneSweeper? _stored;
+
+    private RetainedContent Retained => field ??= new RetainedContent(data, context, changes, _effects);
 
     /// <summary>One round, in which no record has more than one turn.</summary>
     /// <exception cref="StorageException">The store failed.</exception>
     public void Sweep()
     {
-        foreach ((KeyEntry entry, ExpirySweep sweep) in _sweeps)
-        {
-            if (!Advance(entry, sweep))
-            {
-                _sweeps.Remove(entry);
-            }
-        }
-
         SweepTable();
         context.Backpressure.Review();
         (_stored ??= new StoredTombstoneSweeper(data, context.PurgeRule, reader, record => Prune(record))).Sweep();
@@ -128,9 +118,9 @@ internal sealed class TombstoneSweeper(
     private bool Holds(Tombstone record)
     {
         (KeyEntry entry, byte[] suffix) = record;
-        if (Tombstones.IsLate(suffix))
+        if (Tombstones.IsExpired(suffix))
         {
-            return _sweeps.ContainsKey(entry) || StaysLate(entry);
+            return Retained.KeepsMark(record);
         }
 
         if (Tombstones.IsMark(suffix))
@@ -152,15 +142,20 @@ internal sealed class TombstoneSweeper(
         }
 
         Cell cell = state.ToCell();
-        int before = cell.Dots.Count + cell.Slots.Count + cell.Deadlines.Count;
+        int before = cell.Size;
         context.PurgeRule.Prune(cell, entry);
         context.PurgeRule.PruneInReplay(cell, entry.Partition);
-        if (!cell.IsVisible && !HasContent(record) && cell.EffectiveDeadline <= context.ReapedThroughOf(entry))
+        if (!cell.IsVisible && !cell.IsHiding && !HasContent(record) && cell.EffectiveDeadline <= context.ReapedThroughOf(entry))
         {
             cell.KeepMarkers();
         }
 
-        if (cell.Dots.Count + cell.Slots.Count + cell.Deadlines.Count == before)
+        if (cell.Size == before && HasOwnEndedLife(record, state) && !Retained.KeepsRecord(record, state))
+        {
+            return false;
+        }
+
+        if (cell.Size == before)
         {
             return KeepsInMemory(record, cell);
         }
@@ -169,55 +164,6 @@ internal sealed class TombstoneSweeper(
         _effects.Set(entry, suffix, left);
         changes.Conclude(_effects, ChangeCause.Upkeep);
         return IsHidden(record, left);
-    }
-
-    private bool StaysLate(KeyEntry entry)
-    {
-        if (_deadlines.IsOpen(entry, _effects))
-        {
-            return !_spill.TryStoreDoubt(entry);
-        }
-
-        if (!entry.IsDropped)
-        {
-            // Its deadline may count again.
-            _effects.Touch(entry);
-        }
-
-        changes.Conclude(_effects, ChangeCause.Peer);
-        if (entry.Doubt is not { } ending)
-        {
-            return false;
-        }
-
-        // The change may have stored the doubt, but a sweep needs its key to stay in memory.
-        data.Tombstones.Add(new Tombstone(entry, Tombstones.Late), hasRow: true);
-        return _sweeps.TryAdd(entry, new ExpirySweep(data, reader, entry, ending));
-    }
-
-    /// <summary>Advances a sweep until its changes need a checkpoint.</summary>
-    /// <returns>False if it has ended.</returns>
-    private bool Advance(KeyEntry entry, ExpirySweep sweep)
-    {
-        Shard shard = data.ShardOf(entry.Partition);
-        for (int step = 0; step < SweepStepsPerRound; step++)
-        {
-            using PreloadedRange rows = sweep.Preload();
-            lock (shard.Lock)
-            {
-                if (!sweep.IsRunning || data.Unswept.IsStale(entry) || data.Memory.FillsBatch(shard, entry.Partition))
-                {
-                    return sweep.IsRunning;
-                }
-
-                sweep.Step(_effects);
-                changes.Conclude(_effects, ChangeCause.Peer);
-            }
-
-            shard.Queue.GiveWay();
-        }
-
-        return true;
     }
 
     /// <summary>Moves what has to wait to the store, so that the table has room for tombstones that go at once.</summary>
@@ -264,12 +210,16 @@ internal sealed class TombstoneSweeper(
     }
 
     /// <summary>Whether a record holds what no reader sees.</summary>
-    private static bool IsHidden(Tombstone record, in RecordState state) =>
-        !state.IsEmpty && (state.Cell is { HasMarkers: true } || (!state.IsVisible && !HasContent(record)));
+    private bool IsHidden(Tombstone record, in RecordState state) => state.Cell is { HasMarkers: true } ||
+        (state.IsHiding ? HasOwnEndedLife(record, state) : !state.IsEmpty && !state.IsVisible && !HasContent(record));
 
-    /// <summary>Whether a register has a collection to go with.</summary>
+    /// <summary>What the cut of a collection hides is purged with its mark.</summary>
+    private bool HasOwnEndedLife(Tombstone record, in RecordState state) =>
+        state.IsHiding && (tombstones.IsValue(record.Suffix) || state.Cut > record.Entry.Cut);
+
+    /// <summary>Whether a register has a collection to go with, or is retained until its deadline.</summary>
     private static bool HasContent(Tombstone record) =>
-        record.Suffix[0] == StorageKeys.RegisterTag && record.Entry.HasContent;
+        record.Suffix[0] == StorageKeys.RegisterTag && record.Entry.HoldsLiveRecords;
 
     /// <summary>Lists the tombstones that the node had when it stopped.</summary>
     /// <exception cref="StorageException">The store failed.</exception>
@@ -279,7 +229,7 @@ internal sealed class TombstoneSweeper(
         foreach (TombstoneRow row in data.TombstoneRows.Load(store))
         {
             (ulong hash, byte[] name, byte[] suffix, _) = row.Key;
-            if (row.IsListed)
+            if (row.IsListed || row.NeedsMigration)
             {
                 reader.LoadUnswept(new ColdKey(hash, row.Key.Partition, name), supplies);
                 data.Tombstones.List(new Tombstone(data.ShardOf(row.Key.Partition).Find(hash, name)!, suffix));
@@ -291,26 +241,13 @@ internal sealed class TombstoneSweeper(
         }
 
         supplies.Release();
-        long now = context.Times.Read().Passed;
-        foreach (KeyEntry entry in data.Tombstones.All().Select(static record => record.Entry).Distinct())
+        var lives = new KeyLives(data, context, reader);
+        foreach ((KeyEntry entry, _) in data.Tombstones.All().Where(static record => Tombstones.IsExpired(record.Suffix)))
         {
-            Shard shard = data.ShardOf(entry.Partition);
-            lock (shard.Lock)
+            lock (data.ShardOf(entry.Partition).Lock)
             {
-                _deadlines.Conclude(entry, now, now, _effects);
-                if (entry.IsTouched)
-                {
-                    data.Subscriptions?.Note([entry], ChangeCauses.Recovery);
-                    data.Resident.Settle(shard, entry);
-                }
-
-                if (entry.Doubt is not null)
-                {
-                    // It may have begun only now.
-                    data.Tombstones.Add(new Tombstone(entry, Tombstones.Late));
-                }
-
-                _effects.Reset();
+                lives.Resume(entry, _effects);
+                changes.Conclude(_effects, ChangeCause.Replay);
             }
         }
     }

@@ -6,16 +6,16 @@ namespace Marekvs.Storage.Engine;
 /// say.</summary>
 internal sealed class Tombstones(KeyspaceData data, CausalContext context, ColdReader reader)
 {
-    /// <summary>Marks, among the records that hold what no reader sees, a key that something came late to.</summary>
-    public static readonly byte[] Late = [StorageKeys.LateTag];
+    /// <summary>Marks a key that has expired and is retained, or has the hidden elements of an ended life.</summary>
+    public static readonly byte[] Expired = [StorageKeys.ExpiredTag];
 
     /// <summary>Marks a key that has <see cref="IncomingValues"/>.</summary>
     public static readonly byte[] Incoming = [StorageKeys.IncomingTag];
 
-    public static bool IsLate(ReadOnlySpan<byte> suffix) => suffix.SequenceEqual(Late);
+    public static bool IsExpired(ReadOnlySpan<byte> suffix) => suffix.SequenceEqual(Expired);
 
     /// <summary>Whether a suffix marks a key, and names no record.</summary>
-    public static bool IsMark(ReadOnlySpan<byte> suffix) => IsLate(suffix) || suffix.SequenceEqual(Incoming);
+    public static bool IsMark(ReadOnlySpan<byte> suffix) => IsExpired(suffix) || suffix.SequenceEqual(Incoming);
 
     /// <summary>What is left of a collection when everything live in it is gone; the lock of its shard is
     /// held.</summary>

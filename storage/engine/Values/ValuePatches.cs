@@ -23,7 +23,7 @@ internal sealed class ValuePatches(
             return false;
         }
 
-        if (entry is { Doubt: null, Elements.IsVisible: true })
+        if (entry is { Elements.IsVisible: true })
         {
             // Like any write, it deletes a collection that concurrent writes have left under its name.
             clearElements(entry);
@@ -74,7 +74,7 @@ internal sealed class ValuePatches(
             live += entry.Value.Cell.Dots[i].IsLive ? 1 : 0;
         }
 
-        return live <= 1 && entry is { Doubt: null, Value.HasCounter: false, Elements: not { IsVisible: true } } &&
+        return live <= 1 && entry is { Value: { HasCounter: false, IsHiding: false }, Elements: not { IsVisible: true } } &&
             context.Presence.IsHere(entry.Partition);
     }
 }

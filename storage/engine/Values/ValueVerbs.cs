@@ -12,7 +12,7 @@ internal sealed class ValueVerbs(CallDeltas deltas, CallEffects effects)
         ref RecordState old = ref entry.Value;
         bool added = !old.IsVisible;
         deltas.RenewStamp(old);
-        long deadline = options.KeepDeadline && entry.HasDoubtedDeadline ? Cell.NoDeadline : old.DeadlineAfter(options);
+        long deadline =  old.DeadlineAfter(options);
         if (kind.Merge is null && deltas.IsPlain(old, options))
         {
             deltas.PutPlain(entry, kind, default, payload, deadline);
@@ -40,7 +40,8 @@ internal sealed class ValueVerbs(CallDeltas deltas, CallEffects effects)
     {
         ref RecordState old = ref entry.Value;
         deltas.RenewStamp(old);
-        if (old.Cell is { Ending: null } cell && cell.FindSlot(deltas.Dot.Origin) is { IsPresent: true } current)
+        if (old.Cell is { Deadlines: [], HiddenThrough.Value: 0 } cell &&
+            cell.FindSlot(deltas.Dot.Origin) is { IsPresent: true, EarlierSince.Value: 0 } current)
         {
             // A counter beside other things, in which this node already counts: in place, without an object.
             effects.SetSlot(entry, kind.Tag, current, deltas.Increment(entry, kind, current, amount));
@@ -53,21 +54,22 @@ internal sealed class ValueVerbs(CallDeltas deltas, CallEffects effects)
     /// <returns>True when something was visible.</returns>
     public bool Remove(KeyEntry entry, RecordKind kind)
     {
-        if (!entry.Value.IsVisible)
+        bool wasVisible = entry.Value.IsVisible;
+        if (wasVisible || entry.Value.IsHiding)
         {
-            return false;
+            effects.SetValue(entry, kind.Tag, deltas.Remove(entry, kind, default, entry.Value));
         }
 
-        effects.SetValue(entry, kind.Tag, deltas.Remove(entry, kind, default, entry.Value));
-        return true;
+        return wasVisible;
     }
 
-    /// <summary>Removes what is there and not shown.</summary>
-    public void RemoveHidden(KeyEntry entry, RecordKind kind)
+    /// <summary>Repeats the TTL of a value that was changed in part. Plain values and counters have done so already.</summary>
+    public void Carry(KeyEntry entry, RecordKind kind)
     {
-        if (entry.Value.IsHiding)
+        if (entry.Value is { Cell: not null, Deadline: not Cell.NoDeadline } &&
+            deltas.Carry(entry, kind.Tag, entry.Value) is var carried && carried.Cell != entry.Value.Cell)
         {
-            effects.SetValue(entry, kind.Tag, deltas.RemoveHidden(entry, kind, default, entry.Value));
+            effects.SetValue(entry, kind.Tag, carried);
         }
     }
 

@@ -128,7 +128,7 @@ public sealed class StoredDoubtTests : IAsyncDisposable
         await sites.B.Keyspace.CheckpointAsync();
         sites.B.Advance(3000);
         await sites.B.CrashAsync();
-        sites.B.Keyspace.Data.Doubts.ListedMax = isStored ? 0 : null;
+        sites.B.Keyspace.Data.Tombstones.WeightMaxInTests = isStored ? 0 : null;
         (sites.B.Cluster.IsAlone, sites.B.Cluster.StableThrough) = (false, static (_, _) => Stamp.Zero);
         await sites.B.Keyspace.TickAsync();
 

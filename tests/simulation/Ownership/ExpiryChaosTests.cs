@@ -62,7 +62,7 @@ public sealed class ExpiryChaosTests
                 ClockSpread = 0,
                 IsCold = seed % 5 == 2,
                 DefersApplies = seed % 2 == 1,
-                StoresEveryDoubt = seed % 7 < 4,
+                StoresEveryTombstone = seed % 7 < 4,
                 SplitsEveryEntry = seed % 13 < 3,
                 LargeKeyRecords = seed % 17 < 5 ? 1 : null,
                 RangeTombstoneElements = seed % 19 < 6 ? 1 : MovingOptions.Hasty().RangeTombstoneElements,

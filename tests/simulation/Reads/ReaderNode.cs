@@ -108,7 +108,6 @@ internal sealed class ReaderNode(ushort number, Random random, long startMillise
         cluster.IsActive = Replicator.IsActive;
         cluster.StableThrough = Replicator.StableThrough;
         cluster.AbsentKnowThrough = () => Replicator.Stability.AbsentKnowThrough;
-        cluster.ReceivedThrough = Replicator.Progress.ReceivedThrough;
         Connection = new KeyspaceConnection(1, _keyspace, Modules);
         _tickAt = now;
         Life++;

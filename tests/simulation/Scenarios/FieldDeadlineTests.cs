@@ -66,7 +66,7 @@ public sealed class FieldDeadlineTests
         cluster.Meet();
         cluster.Agree();
 
-        cluster.Expect("HGET h f", "11");
+        cluster.Expect("HGET h f", "10");
         cluster.Expect("HPTTL h FIELDS 1 f", "-1");
         cluster.Check();
     }

@@ -118,13 +118,12 @@ public sealed class KeyDeadlineTests
         cluster.Check();
     }
 
-    /// <summary>C sees keys end that B had made to stay, and writes to them: that takes the old content along, as a DEL
-    /// does, and leaves what B has added since then. What C only reads stays whole.</summary>
+    /// <summary>C sees keys end that B had made to stay, and writes to them. The old content stays too.</summary>
     [TestMethod]
     [DataRow(Delivery.Stream)]
     [DataRow(Delivery.Exchange)]
     [DataRow(Delivery.Unreliable)]
-    public void Key_WrittenAnewAfterItsEnd_BeginsAnewEverywhere(Delivery delivery)
+    public void Key_WrittenAnewAfterAnEndThatWasCancelled_KeepsItsContent(Delivery delivery)
     {
         using var cluster = new ScenarioCluster(delivery);
         cluster.Run(cluster.A, "SADD s x", "SADD read x", "INCRBY n 5", "SET text old");
@@ -138,17 +137,17 @@ public sealed class KeyDeadlineTests
         cluster.Run(cluster.C, "SADD s y", "INCR n", "APPEND text new");
         cluster.Meet();
         cluster.Agree();
-        cluster.Expect("SMEMBERS s", "later y");
-        cluster.Expect("GET n", "1");
-        cluster.Expect("GET text", "new");
+        cluster.Expect("SMEMBERS s", "later x y");
+        cluster.Expect("GET n", "6");
+        cluster.Expect("GET text", "oldnew");
         cluster.Expect("SMEMBERS read", "x");
         cluster.Check();
     }
 
     /// <summary>A's DEL has cancelled the deadline, and C hears only of what B added behind it. C sees that end with
-    /// the rest: it goes where C writes to the key, and stays where C only reads.</summary>
+    /// the rest, but it stays.</summary>
     [TestMethod]
-    public void Key_WrittenAnewAfterAnEndThatADeleteHadCancelled_LosesOnlyWhatWasSeenToEnd()
+    public void Key_WrittenAnewAfterAnEndThatADeleteHadCancelled_LosesNothing()
     {
         using var cluster = new ScenarioCluster(Delivery.Stream);
         cluster.Run(cluster.A, "SADD s x", "SADD read x", "PEXPIRE s 2500", "PEXPIRE read 2500");
@@ -165,17 +164,16 @@ public sealed class KeyDeadlineTests
         cluster.Run(cluster.C, "SADD s y");
         cluster.Meet();
         cluster.Agree();
-        cluster.Expect("SMEMBERS s", "unseen y");
+        cluster.Expect("SMEMBERS s", "seen unseen y");
         cluster.Expect("SMEMBERS read", "seen");
         cluster.Check();
     }
 
-    /// <summary>C hides what a deadline ended that A had cancelled. A new deadline is for what C's client sees, and takes
-    /// the hidden along; other writes leave it.</summary>
+    /// <summary>C hides what a deadline ended that A had extended. Neither a write nor a new deadline removes that.</summary>
     [TestMethod]
     [DataRow(Delivery.Stream)]
     [DataRow(Delivery.Exchange)]
-    public void Deadline_GivenWhileOldContentIsHidden_EndsThatContentEverywhere(Delivery delivery)
+    public void Deadline_GivenWhileOldContentIsHidden_LeavesItToARenewal(Delivery delivery)
     {
         using var cluster = new ScenarioCluster(delivery);
         cluster.Run(cluster.A, "SADD s old", "SADD added old");
@@ -193,7 +191,7 @@ public sealed class KeyDeadlineTests
         cluster.Run(cluster.C, "EXPIRE s 100", "SADD added last");
         cluster.Meet();
         cluster.Agree();
-        cluster.Expect("SMEMBERS s", "after unseen");
+        cluster.Expect("SMEMBERS s", "after before old unseen");
         cluster.Expect("SMEMBERS added", "after before last old");
         cluster.Check();
     }

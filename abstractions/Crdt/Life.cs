@@ -1,0 +1,117 @@
+namespace Marekvs.Abstractions.Crdt;
+
+/// <summary>
+/// The current life of a key or field, which follows from its <see cref="CellDeadline"/> entries without a clock.
+/// Entries that overlap are one life, with the longest deadline. A life has ended once anything is stamped after it.
+/// Its content is then hidden, until a late renewal makes the lives overlap.
+/// </summary>
+/// <param name="Cut">Content stamped up to here belongs to ended lives; zero if there are none.</param>
+/// <param name="Since">When it began; <see cref="Stamp.Latest"/> if it has neither content nor entries.</param>
+/// <param name="End">Its last stamp; <see cref="Stamp.Latest"/> without a deadline.</param>
+/// <param name="Deadline">Unix milliseconds, or <see cref="Cell.NoDeadline"/>.</param>
+public readonly record struct Life(Stamp Cut, Stamp Since, Stamp End, long Deadline)
+{
+    private const int EntriesOnStack = 8;
+
+    /// <summary>The expiry entry of a write that belongs to this life.</summary>
+    /// <param name="dot">The write.</param>
+    /// <param name="deadline">The deadline that it sets or carries.</param>
+    public CellDeadline EntryOf(Dot dot, long deadline) =>
+        new(dot.Origin, dot.Stamp, deadline) { Since = Stamp.Min(dot.Stamp, Stamp.Max(Since, new Stamp(Cut.Value + 1))) };
+
+    /// <summary>Walks the lives of a cell from the oldest to the last.</summary>
+    internal static Life Of(Cell cell)
+    {
+        int count = cell.DeadlineList.Count + cell.DotList.Count;
+        Span<CellDeadline> buffer = count <= EntriesOnStack ? stackalloc CellDeadline[count] : new CellDeadline[count];
+
+        for (Stamp cut = cell.HiddenThrough; ;)
+        {
+            (Stamp oldest, Stamp newest) = cell.ContentAfter(cut);
+            Span<CellDeadline> entries = buffer[..Collect(cell, cut, buffer)];
+            if (entries.IsEmpty)
+            {
+                return new Life(cut, oldest, Stamp.Latest, Cell.NoDeadline);
+            }
+
+            (Stamp since, Stamp reach, Stamp end, long deadline) = (entries[0].Since, default, default, long.MinValue);
+            int next = 0;
+            do
+            {
+                CellDeadline entry = entries[next++];
+                (reach, end) = (Stamp.Max(reach, entry.Reach), Stamp.Max(end, entry.End));
+                deadline = Math.Max(deadline, entry.Deadline);
+            }
+            while (next < entries.Length && entries[next].Since <= reach);
+
+            Stamp ended = next < entries.Length ? Stamp.Min(end, new Stamp(entries[next].Since.Value - 1))
+                : newest > end ? end
+                : Stamp.Min(cell.PreviousEnd, new Stamp(Math.Max(1, since.Value) - 1));
+            if (ended <= cut)
+            {
+                return new Life(cut, Stamp.Min(since, oldest), end, deadline);
+            }
+
+            cut = ended;
+        }
+    }
+
+    /// <summary>Lists the entries that count after a cut, by their start. Of concurrent values, only the visible one
+    /// has its own TTL counted; without an entry, that is none.</summary>
+    private static int Collect(Cell cell, Stamp cut, Span<CellDeadline> entries)
+    {
+        bool hasWinner = cell.TryFindWinner(cut, out CellDot winner);
+        bool hasLost(in CellDot dot) =>
+            !hasWinner || (dot.Dot != winner.Dot && (dot.State, winner.State) is not (DotState.LiveUnion, DotState.LiveUnion));
+        bool counts(in CellDeadline entry) => entry.IsLive && entry.Reach > cut && entry.Stamp > cell.HiddenThrough;
+
+        int count = 0;
+        foreach (CellDot dot in cell.DotList)
+        {
+            if (dot.IsLive && dot.Stamp > cut && !hasLost(dot) && cell.FindDeadline(dot.Origin) < 0)
+            {
+                entries[count++] = new CellDeadline(dot.Origin, dot.Stamp, Cell.NoDeadline);
+            }
+        }
+
+        foreach (CellDeadline entry in cell.DeadlineList)
+        {
+            bool isOfLoser = cell.FindDot(entry.Origin) is >= 0 and int at &&
+                cell.DotList[at] is { IsLive: true } dot && dot.Stamp == entry.Stamp && dot.Stamp > cut && hasLost(dot);
+            if (!entry.IsCarried && counts(entry) && !isOfLoser)
+            {
+                entries[count++] = entry;
+            }
+        }
+
+        Span<CellDeadline> set = entries[..count];
+        set.Sort(BySince);
+        foreach (CellDeadline entry in cell.DeadlineList)
+        {
+            if (entry.IsCarried && counts(entry) && entry.Stamp > cut && !TryOverride(entry, set))
+            {
+                entries[count++] = entry;
+            }
+        }
+
+        entries[..count].Sort(BySince);
+        return count;
+    }
+
+    /// <summary>Finds the first set entry that covers a carried one, and extends it back to the start of that.</summary>
+    private static bool TryOverride(in CellDeadline carried, Span<CellDeadline> set)
+    {
+        foreach (ref CellDeadline entry in set)
+        {
+            if (carried.Stamp <= entry.End && entry.Since <= carried.Reach)
+            {
+                entry = entry with { Since = Stamp.Min(entry.Since, carried.Since) };
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    private static int BySince(CellDeadline left, CellDeadline right) => left.Since.CompareTo(right.Since);
+}
