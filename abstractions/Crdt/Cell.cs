@@ -78,10 +78,9 @@ public sealed class Cell
         get
         {
             Stamp oldest = ContentAfter(Stamp.Zero).Oldest;
-            foreach (CellDot dot in _dots.Where(static dot => dot.IsLive))
+            foreach (CellDot dot in _dots.Where(static dot => dot.IsUpdate))
             {
-                oldest = dot.IsUpdate ? Stamp.Min(oldest, dot.Root.Stamp) : oldest;
-                oldest = dot.Inserted == Stamp.Zero ? oldest : Stamp.Min(oldest, dot.Inserted);
+                oldest = Stamp.Min(oldest, dot.Root.Stamp);
             }
 
             return _deadlines.Where(static entry => entry.IsLive).Aggregate(oldest, static (least, entry) => Stamp.Min(least, entry.Since));
@@ -97,7 +96,7 @@ public sealed class Cell
     /// <summary>Whether one origin has written its only value or counter and its TTL. The entries then follow from the
     /// deadline and its stamp; see <see cref="AddOwnDeadline"/>.</summary>
     public bool HasOwnDeadlineOnly => HiddenThrough == Stamp.Zero && PreviousEnd == Stamp.Zero &&
-        _deadlines is [{ IsLive: true, IsCarried: false } set, ..] && (_dots, _slots) switch
+        _deadlines is [{ IsLive: true, IsCarried: false, KeptFrom.Value: 0 } set, ..] && (_dots, _slots) switch
         {
             ([{ IsLive: true } dot], []) => dot.Origin == set.Origin && _deadlines.Count == 1,
             ([], [{ IsPresent: true, HasEarlier: false } slot]) =>
@@ -689,7 +688,7 @@ public sealed class Cell
 
     /// <summary>Whether an entry says only what its dot says without it.</summary>
     internal static bool IsImplied(in CellDeadline entry, in CellDot dot) =>
-        entry.Deadline == NoDeadline && entry.Stamp == dot.Stamp;
+        entry is { Deadline: NoDeadline, KeptFrom.Value: 0 } && entry.Stamp == dot.Stamp;
 
     /// <summary>Finds entries by their origin.</summary>
     private readonly struct OriginOf(Origin origin, bool isCarried = false) : IComparable<CellDot>, IComparable<CellDeadline>

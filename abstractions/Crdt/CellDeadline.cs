@@ -18,6 +18,10 @@ public readonly record struct CellDeadline(Origin Origin, Stamp Stamp, long Dead
     /// <summary>When the life began; by default, with this write.</summary>
     public Stamp Since { get => field == Stamp.Zero ? Stamp : field; init; }
 
+    /// <summary>If it comes with a value that has kept the TTL of its predecessor, when that TTL was set; otherwise zero.
+    /// An entry that was set later, and covers the write, overrides it.</summary>
+    public Stamp KeptFrom { get; init; }
+
     /// <summary>Whether the entry was not replaced.</summary>
     public bool IsLive => Deadline != Cell.DeadDeadline;
 

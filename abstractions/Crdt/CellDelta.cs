@@ -54,6 +54,25 @@ public static class CellDelta
         return delta;
     }
 
+    /// <summary>Says in the delta of a write that it keeps the TTL of the value that it replaces, or the lack of one.
+    /// A concurrent <c>EXPIRE</c> then applies to it.</summary>
+    /// <param name="delta">The result of <see cref="Put"/>; changed in place.</param>
+    /// <param name="current">What the writer sees.</param>
+    /// <param name="dot">The write.</param>
+    public static void KeepDeadline(Cell delta, Cell current, Dot dot)
+    {
+        ArgumentNullException.ThrowIfNull(delta);
+        ArgumentNullException.ThrowIfNull(current);
+        if (delta.DotList.Exists(written => written.IsLive && written.Dot == dot))
+        {
+            Life life = current.Life;
+            Stamp source = current.DeadlineList.Where(entry => entry is { IsLive: true, IsCarried: false } && entry.Deadline == life.Deadline)
+                .Select(static entry => entry.KeptFrom == Stamp.Zero ? entry.Stamp : entry.KeptFrom).Append(life.Since).Max();
+            delta.DeadlineList.RemoveAll(entry => entry.Origin == dot.Origin);
+            delta.AddDeadline(life.EntryOf(dot, life.Deadline) with { KeptFrom = source });
+        }
+    }
+
     /// <summary>Sets <see cref="CellDot.Inserted"/> in the delta of a write.</summary>
     /// <param name="delta">The result of <see cref="Put"/>; changed in place.</param>
     /// <param name="inserted">When the element was inserted.</param>

@@ -25,8 +25,8 @@ public readonly record struct CellDot(Origin Origin, Stamp Stamp, DotState State
     /// <summary>What is <see cref="DotState.Added"/> to a value that is no sketch, or null.</summary>
     public Patch? Patch { get; init; }
 
-    /// <summary>When the element was inserted, if its kind keeps insertion order, or when the life began that a value has
-    /// kept the TTL of; zero stands for <see cref="Stamp"/>. Like the payload it is chosen once, by the writer.</summary>
+    /// <summary>When the element was inserted, if its kind keeps insertion order; zero stands for <see cref="Stamp"/>. Like the
+    /// payload it is chosen once, by the writer.</summary>
     /// <remarks>In a final removal it is the earliest write that a node must know to write the element, or zero.
     /// </remarks>
     public Stamp Inserted { get; init; }

@@ -57,13 +57,15 @@ public readonly record struct Life(Stamp Cut, Stamp Since, Stamp End, long Deadl
     }
 
     /// <summary>Lists the entries that count after a cut, by their start. Of concurrent values, only the visible one
-    /// has its own TTL counted; without an entry, that is none.</summary>
+    /// has its own TTL counted, unless it has kept that of another. A value without an entry has none.</summary>
     private static int Collect(Cell cell, Stamp cut, Span<CellDeadline> entries)
     {
         bool hasWinner = cell.TryFindWinner(cut, out CellDot winner);
-        bool hasLost(in CellDot dot) =>
-            !hasWinner || (dot.Dot != winner.Dot && (dot.State, winner.State) is not (DotState.LiveUnion, DotState.LiveUnion));
-        bool counts(in CellDeadline entry) => entry.IsLive && entry.Reach > cut && entry.Stamp > cell.HiddenThrough;
+        bool countsAll = hasWinner && (winner.State == DotState.LiveUnion ||
+            (cell.FindDeadline(winner.Origin) is >= 0 and int own && cell.DeadlineList[own].KeptFrom != Stamp.Zero));
+        bool hasLost(in CellDot dot) => dot.IsLive && dot.Stamp > cut && dot.Dot != winner.Dot && !countsAll;
+        bool counts(in CellDeadline entry) => entry.IsLive && entry.Reach > cut && entry.Stamp > cell.HiddenThrough &&
+            !(cell.FindDot(entry.Origin) is >= 0 and int at && cell.DotList[at].Stamp == entry.Stamp && hasLost(cell.DotList[at]));
 
         int count = 0;
         foreach (CellDot dot in cell.DotList)
@@ -76,9 +78,7 @@ public readonly record struct Life(Stamp Cut, Stamp Since, Stamp End, long Deadl
 
         foreach (CellDeadline entry in cell.DeadlineList)
         {
-            bool isOfLoser = cell.FindDot(entry.Origin) is >= 0 and int at &&
-                cell.DotList[at] is { IsLive: true } dot && dot.Stamp == entry.Stamp && dot.Stamp > cut && hasLost(dot);
-            if (!entry.IsCarried && counts(entry) && !isOfLoser)
+            if (!entry.IsCarried && entry.KeptFrom == Stamp.Zero && counts(entry))
             {
                 entries[count++] = entry;
             }
@@ -88,7 +88,7 @@ public readonly record struct Life(Stamp Cut, Stamp Since, Stamp End, long Deadl
         set.Sort(BySince);
         foreach (CellDeadline entry in cell.DeadlineList)
         {
-            if (entry.IsCarried && counts(entry) && entry.Stamp > cut && !TryOverride(entry, set))
+            if ((entry.IsCarried || entry.KeptFrom != Stamp.Zero) && counts(entry) && entry.Stamp > cut && !TryOverride(entry, set))
             {
                 entries[count++] = entry;
             }
@@ -98,14 +98,14 @@ public readonly record struct Life(Stamp Cut, Stamp Since, Stamp End, long Deadl
         return count;
     }
 
-    /// <summary>Finds the first set entry that covers a carried one, and extends it back to the start of that.</summary>
-    private static bool TryOverride(in CellDeadline carried, Span<CellDeadline> set)
+    /// <summary>Finds the first set entry that overrides a repeated one, and extends it back to the start of that.</summary>
+    private static bool TryOverride(in CellDeadline repeated, Span<CellDeadline> set)
     {
         foreach (ref CellDeadline entry in set)
         {
-            if (carried.Stamp <= entry.End && entry.Since <= carried.Reach)
+            if (entry.Stamp > repeated.KeptFrom && repeated.Stamp <= entry.End && entry.Since <= repeated.Reach)
             {
-                entry = entry with { Since = Stamp.Min(entry.Since, carried.Since) };
+                entry = entry with { Since = Stamp.Min(entry.Since, repeated.Since) };
                 return true;
             }
         }

@@ -6,7 +6,7 @@ namespace Marekvs.Abstractions.Crdt;
 /// <remarks>
 /// <code>
 /// hidden through varint | previous end varint
-/// | for each live expiry entry: varint of (stamp - since) * 2 + (1 if it is carried)
+/// | for each live expiry entry: varint of (stamp - since) * 4 + (1 if it is carried, 2 if it is kept) | [kept from varint]
 /// | for each slot: varint of the earlier generation, 0 for none | [its sum]
 /// </code>
 /// The common records do without it: those with no live entry, with only one that a write has set, and those of
@@ -14,7 +14,10 @@ namespace Marekvs.Abstractions.Crdt;
 /// </remarks>
 internal static class LifeCodec
 {
-    public static bool IsDefault(in CellDeadline entry) => !entry.IsCarried && entry.Since == entry.Stamp;
+    private const uint Carried = 1;
+    private const uint Kept = 2;
+
+    public static bool IsDefault(in CellDeadline entry) => entry is { IsCarried: false, KeptFrom.Value: 0 } && entry.Since == entry.Stamp;
 
     public static bool IsNeeded(Cell cell) =>
         cell.HiddenThrough != Stamp.Zero || cell.PreviousEnd != Stamp.Zero ||
@@ -52,7 +55,12 @@ internal static class LifeCodec
         {
             if (entry.IsLive)
             {
-                writer.WriteVarint(((UInt128)(entry.Stamp.Value - entry.Since.Value) << 1) | (entry.IsCarried ? 1u : 0));
+                uint kind = entry.IsCarried ? Carried : entry.KeptFrom != Stamp.Zero ? Kept : 0;
+                writer.WriteVarint(((UInt128)(entry.Stamp.Value - entry.Since.Value) << 2) | kind);
+                if (kind == Kept)
+                {
+                    writer.WriteVarint(entry.KeptFrom.Value);
+                }
             }
         }
 
@@ -81,9 +89,10 @@ internal static class LifeCodec
             if (entry.IsLive)
             {
                 UInt128 packed = reader.ReadVarint();
-                UInt128 age = packed >> 1;
-                entry = age == 0 || age < entry.Stamp.Value
-                    ? entry with { IsCarried = (packed & 1) != 0, Since = new Stamp(entry.Stamp.Value - (ulong)age) }
+                (UInt128 age, uint kind) = (packed >> 2, (uint)(packed & 3));
+                Stamp keptFrom = kind >= Kept ? StampOf(reader.ReadVarint()) : Stamp.Zero;
+                entry = (age == 0 || age < entry.Stamp.Value) && kind <= Kept && (kind == Kept) == (keptFrom != Stamp.Zero)
+                    ? entry with { IsCarried = kind == Carried, KeptFrom = keptFrom, Since = new Stamp(entry.Stamp.Value - (ulong)age) }
                     : throw Damaged();
             }
         }

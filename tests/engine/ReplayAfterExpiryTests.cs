@@ -148,17 +148,17 @@ public sealed class ReplayAfterExpiryTests : IAsyncDisposable
         Assert.AreEqual(Resp.Bulk("new"), _runner.Run("GET k"));
     }
 
-    /// <summary>A write to a paged hash whose fields have all expired reads the store under its locks.</summary>
+    /// <summary>A deadline that has passed makes the join search a paged hash for later fields, under its locks.</summary>
     [TestMethod]
     public async Task PeersEntry_WhoseJoinFailedHalfway_IsReplayed()
     {
         await using var sites = new Sites(2, new RunnerSettings(ResidentElementsMax: 4) { PagesEagerly = true, RunsInline = true });
-        sites.A.Run("HSETEX {p}hash PX 100 FIELDS 50 " + string.Join(' ', Enumerable.Range(0, 50).Select(i => $"old{i} v")));
+        sites.A.Run("HSET {p}hash " + string.Join(' ', Enumerable.Range(0, 50).Select(i => $"old{i} v")));
         sites.PullAll();
         await sites.B.ReopenAsync();
-        await ExpireAsync(sites.A);
         sites.B.Advance(200);
-        sites.A.Run("HSET {p}hash f1 new");
+        sites.B.Run("SET {p}clock v");
+        sites.A.Connection.RunTransaction([["PEXPIRE", "{p}hash", "100"], ["SET", "{p}second", "new"]]);
         var store = (SortedStore)sites.B.Store;
         long journaled = sites.B.Keyspace.Journal.End.Position;
         store.BeforeGet = store.AfterScanOpened = () =>
@@ -175,7 +175,7 @@ public sealed class ReplayAfterExpiryTests : IAsyncDisposable
 
         await sites.B.CrashAsync(withinCheckpoint: true);
 
-        Assert.AreEqual(Resp.Bulk("new"), sites.B.Run("HGET {p}hash f1"));
+        Assert.AreEqual(Resp.Bulk("new"), sites.B.Run("GET {p}second"));
     }
 
     /// <returns>The RDB file.</returns>

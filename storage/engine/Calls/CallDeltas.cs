@@ -82,9 +82,9 @@ internal sealed class CallDeltas(CausalContext context, CallEffects effects)
         context.Presence.IsHere(entry.Partition) && context.Applied.IsAttached(entry.Partition) && context.IsTidy(entry.Partition);
 
     /// <summary>Whether a write over a record needs to say nothing of what it replaces.</summary>
-    public bool IsPlain(in RecordState old, in PutOptions options) =>
+    public bool IsPlain(in RecordState old, in PutOptions options, bool isValue = false) =>
         old.IsPlain && (old.IsEmpty || old.Origin == Dot.Origin) && options.State == DotState.Live &&
-        !IsUpdate(options) && !ContinuesLife(old, options);
+        !IsUpdate(options) && !KeepsDeadline(old, options, isValue);
 
     /// <summary>Whether a write would leave a record as it is, but for a dot that says nothing to anybody.</summary>
     public bool IsUnchanged(
@@ -119,7 +119,12 @@ internal sealed class CallDeltas(CausalContext context, CallEffects effects)
             CellRoots.MakeUpdate(delta, current);
         }
 
-        CellDelta.SetInserted(delta, kind.InsertionOrderMax == 0 && ContinuesLife(old, options) ? old.Oldest : TakeInserted(entry, kind, old));
+        if (KeepsDeadline(old, options, isValue: element.IsEmpty))
+        {
+            CellDelta.KeepDeadline(delta, current, Dot);
+        }
+
+        CellDelta.SetInserted(delta, TakeInserted(entry, kind, old));
         return Join(entry, kind, element, old, delta);
     }
 
@@ -468,9 +473,10 @@ internal sealed class CallDeltas(CausalContext context, CallEffects effects)
     private static bool KeepsOrder(KeyEntry entry, RecordKind kind) =>
         kind.InsertionOrderMax > 0 && (entry.Elements?.CountOf(kind.Tag) ?? 0) <= kind.InsertionOrderMax;
 
-    /// <summary>Whether a value takes over a TTL, which a member that knows only its predecessor can renew.</summary>
-    private bool ContinuesLife(in RecordState old, in PutOptions options) =>
-        options.KeepDeadline && old is { IsVisible: true, Deadline: not Cell.NoDeadline } && !context.Cluster.IsAlone;
+    /// <summary>Whether a write has to say that it keeps a TTL, which another node may change meanwhile. An element says
+    /// so only if it has one.</summary>
+    private bool KeepsDeadline(in RecordState old, in PutOptions options, bool isValue) => options.KeepDeadline &&
+        old.IsVisible && (isValue || old.Deadline != Cell.NoDeadline) && !context.Cluster.IsAlone;
 
     /// <summary>A standalone node has no concurrent removals, so it writes no roots.</summary>
     private bool IsUpdate(in PutOptions options) => options.IsUpdate && !context.Cluster.IsAlone;

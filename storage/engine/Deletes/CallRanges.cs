@@ -36,7 +36,7 @@ internal sealed class CallRanges(EngineCall call, KeyspaceData data, CausalConte
 
         var tombstone = new RangeTombstone([order.Tag, .. first], [order.Tag, .. last, 0], context.AppliedWith(entry.Partition, deltas.Dot))
         {
-            Digest = elements.DigestSum,
+            Digest = new RecordDigests(data.Types).OfElements(entry),
             Count = count,
             WithCounters = elements.HasCounters,
         };

@@ -52,10 +52,12 @@ internal sealed class RangeJoins(KeyspaceData data, CausalContext context)
     }
 
     /// <summary>Starts a sweep. Its range is hidden if the collection has the digest for which its remaining elements are known.</summary>
+    /// <remarks>That of a tombstone lacks the register, which the same entry may carry first. A stored one has it.</remarks>
     private void Start(RangeSweep sweep, KeyEntry entry, ulong digest)
     {
-        if (entry is { Elements: { HasEndedLife: false } elements } && elements.DigestSum == digest && HiddenRanges.TryAdd(elements, sweep) &&
-            elements.Hidden!.AreAllOf(elements, data.Types))
+        if (entry is { Elements: { HasEndedLife: false } elements } &&
+            (digest == new RecordDigests(data.Types).OfElements(entry) || digest == elements.DigestSum) &&
+            HiddenRanges.TryAdd(elements, sweep) && elements.Hidden!.AreAllOf(elements, data.Types))
         {
             elements.Hidden = null;
         }

@@ -59,7 +59,11 @@ internal sealed class KeyLives(KeyspaceData data, CausalContext context, ColdRea
         }
 
         effects.Touch(entry);
-        Review(entry, BoundsOf(entry) with { End = Stamp.Latest }, Stamp.Zero, effects);
+        if (entry.Cut == Stamp.Zero)
+        {
+            Review(entry, LifeBounds.None, Stamp.Zero, effects);
+        }
+
         if (entry.Elements is not null)
         {
             MoveCut(entry, Stamp.Latest, entry.Cut, effects);
@@ -107,9 +111,10 @@ internal sealed class KeyLives(KeyspaceData data, CausalContext context, ColdRea
         changed.ForEach(element => effects.SetElement(entry, element.Suffix, element.State));
     }
 
-    /// <summary>The clock has passed every stamp that is here, so this reads the elements only for a past deadline.</summary>
+    /// <summary>Reads the elements only for a past deadline. In a replay, the store can be ahead of the clock.</summary>
     private bool HasElementsAfter(KeyEntry entry, Stamp end) =>
-        end < context.Clock.Last && entry.Elements is { IsBlank: false, DamagedBundle: null } &&
+        (end < context.Clock.Last || (context.IsReplaying && end < context.LatestAcceptable)) &&
+        entry.Elements is { IsBlank: false, DamagedBundle: null } &&
         new KeyRange(data, reader).ElementsOf(entry).Any(element => element.State.Newest > end);
 }
 

@@ -63,7 +63,7 @@ internal sealed class RetainedContent(KeyspaceData data, CausalContext context, 
 
     private bool TryRetain(Tombstone record, Stamp since)
     {
-        if (context.PurgeRule.IsUnknownToAbsent(since))
+        if (context.IsReplaying || context.PurgeRule.IsUnknownToAbsent(since))
         {
             return _spill.TryStoreExcess(record);
         }

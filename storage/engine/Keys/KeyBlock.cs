@@ -294,7 +294,7 @@ internal sealed class KeyBlock(KeyTypeCatalog types)
             return 0;
         }
 
-        if (NeedsRow(value))
+        if (value.Cell is not null)
         {
             _content.Clear();
             value.Write(_content);
@@ -304,8 +304,6 @@ internal sealed class KeyBlock(KeyTypeCatalog types)
         return DotBytes + (value.Deadline == Cell.NoDeadline ? 0 : sizeof(ulong)) +
             (value.IsCounter ? PackedElements.SizeOfSigned(AgeOf(value)) + PackedElements.SizeOfSigned(value.Total) : value.Length);
     }
-
-    private static bool NeedsRow(in RecordState value) => value.Cell is not null || value is { IsCounter: false, Generation.Value: > 0 };
 
     private static long AgeOf(in RecordState counter) => (long)(counter.Stamp.Value - counter.Generation.Value);
 
@@ -330,7 +328,7 @@ internal sealed class KeyBlock(KeyTypeCatalog types)
     private Flags FlagsOf(KeyEntry entry)
     {
         Flags flags = !entry.Value.IsVisible ? Flags.Elements
-            : NeedsRow(entry.Value) ? Flags.Row
+            : entry.Value.Cell is not null ? Flags.Row
             : entry.Value.IsCounter ? Flags.Counter
             : Flags.Value;
         return flags |

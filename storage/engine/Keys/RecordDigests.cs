@@ -30,6 +30,9 @@ internal sealed class RecordDigests(KeyTypeCatalog types)
     /// <summary>What the time to live of a collection contributes.</summary>
     public ulong OfRegister(KeyEntry entry) => ChangeOf(entry, [StorageKeys.RegisterTag], entry.Elements!.Register, default);
 
+    /// <summary>What its elements contribute.</summary>
+    public ulong OfElements(KeyEntry entry) => entry.Elements!.DigestSum ^ OfRegister(entry);
+
     /// <summary>What one record of a collection contributes.</summary>
     public ulong Of(KeyEntry entry, in StoredElement record) => ChangeOf(entry, record.Suffix, record.State, default);
 

@@ -70,10 +70,10 @@ internal struct RecordState
 
     /// <summary>See <see cref="Cell.Life"/>.</summary>
     public readonly Life Life => Cell?.Life ?? new Life(
-        Stamp.Zero, Since, Deadline == Cell.NoDeadline ? Stamp.Latest : new CellDeadline(Origin, LastDot.Stamp, Deadline).End, Deadline);
+        Stamp.Zero, Oldest, Deadline == Cell.NoDeadline ? Stamp.Latest : new CellDeadline(Origin, LastDot.Stamp, Deadline).End, Deadline);
 
     /// <summary>See <see cref="Cell.Oldest"/>.</summary>
-    public readonly Stamp Oldest => Cell?.Oldest ?? (Generation == Stamp.Zero ? Since : Stamp.Min(Since, Generation));
+    public readonly Stamp Oldest => Cell?.Oldest ?? (IsEmpty ? Stamp.Latest : IsDeadline ? RegisterEntry.Since : FirstDot.Stamp);
 
     /// <summary>See <see cref="Cell.Newest"/>.</summary>
     public readonly Stamp Newest => Cell?.Newest ?? (IsDeadline ? Stamp.Zero : Stamp);
@@ -480,8 +480,6 @@ internal struct RecordState
         bool counts = HasCounter;
         return new ElementValue(Visible, counts, counts ? CounterWorth : default, Deadline, IsCounter ? default : Dot);
     }
-
-    private readonly Stamp Since => IsEmpty ? Stamp.Latest : IsDeadline ? RegisterEntry.Since : FirstDot.Stamp;
 
     private readonly CellDeadline RegisterEntry => new(Origin, DeadlineStamp, Deadline) { Since = Generation };
 

@@ -351,8 +351,7 @@ internal sealed class RecordJoins(
         in RecordState old, ReadOnlySpan<byte> delta, RecordKind kind, ushort partition, out Dot dot, out long deadline,
         out ReadOnlySpan<byte> payload)
     {
-        if (!CellCodec.TryReadSimple(delta, out dot, out deadline, out payload, out Stamp inserted) || !old.IsPlain ||
-            (inserted != Stamp.Zero && kind.InsertionOrderMax == 0) ||
+        if (!CellCodec.TryReadSimple(delta, out dot, out deadline, out payload) || !old.IsPlain ||
             kind.Merge is not null || kind.IsAmendment is not null || !Clears.Spares(dot))
         {
             return false;

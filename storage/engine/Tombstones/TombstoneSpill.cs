@@ -22,17 +22,16 @@ internal sealed class TombstoneSpill(KeyspaceData data, CausalContext context)
     }
 
     /// <summary>Takes the tombstone of expired content out of the table, until no absent member can know a timestamp.
-    /// </summary>
-    /// <remarks>A cached key needs none: its content goes with the copy.</remarks>
+    /// A cached key needs none: its content goes with the copy.</summary>
     public void Retain(Tombstone record, Stamp since)
     {
-        if (MayStore(record.Entry))
-        {
-            data.StoredTombstones.Add(record, since, since);
-        }
-        else if (context.HasPeers)
+        if (!context.Presence.IsHeldOrMoving(record.Entry.Partition))
         {
             data.Tombstones.Remove(record);
+        }
+        else
+        {
+            data.StoredTombstones.Add(record, since, since);
         }
     }
 

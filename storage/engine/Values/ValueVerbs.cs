@@ -13,7 +13,7 @@ internal sealed class ValueVerbs(CallDeltas deltas, CallEffects effects)
         bool added = !old.IsVisible;
         deltas.RenewStamp(old);
         long deadline =  old.DeadlineAfter(options);
-        if (kind.Merge is null && deltas.IsPlain(old, options))
+        if (kind.Merge is null && deltas.IsPlain(old, options, isValue: true))
         {
             deltas.PutPlain(entry, kind, default, payload, deadline);
             effects.SetValue(entry, kind.Tag, deltas.Dot, payload, deadline);

@@ -38,7 +38,6 @@ public sealed class LateDeadlineTests
         Assert.AreEqual(":-1\r\n", sites.A.Run("PTTL bag"));
     }
 
-    /// <summary>After the restart it is paged, and so shown whole until the deadline is final.</summary>
     [TestMethod]
     [DataRow(false)]
     [DataRow(true)]
@@ -63,7 +62,7 @@ public sealed class LateDeadlineTests
     [TestMethod]
     [DataRow(false)]
     [DataRow(true)]
-    public async Task Export_OfASortedSetWithADoubtedDeadline_HasWhatClientsSee(bool isPaged)
+    public async Task Export_OfASortedSetWithHiddenMembers_HasWhatClientsSee(bool isPaged)
     {
         await using Sites sites = await HideMembersAsync();
         await (isPaged ? RestartAsync(sites.A) : Task.CompletedTask);
@@ -77,16 +76,15 @@ public sealed class LateDeadlineTests
 
         writer.End();
         string dump = sites.A.Run("DUMP z");
-        Assert.AreEqual(isPaged ? ":60\r\n" : ":30\r\n", sites.A.Run("ZCARD z"));
+        Assert.AreEqual(":30\r\n", sites.A.Run("ZCARD z"));
         Assert.Contains(dump[(dump.IndexOf('\n', StringComparison.Ordinal) + 2)..^12], Encoding.Latin1.GetString(file.ToArray()));
     }
 
-    /// <summary>The store has what is hidden, and does not count its key. A count that is too small hides other keys of the
-    /// store as well.</summary>
+    /// <summary>A count that is too small would hide other keys of the store.</summary>
     [TestMethod]
     [DataRow(1)]
     [DataRow(2)]
-    public async Task Value_HiddenWhole_IsCountedOnce_AfterARestartToo(int values)
+    public async Task Value_ThatArrivesExpired_IsCountedOnce_AfterARestartToo(int values)
     {
         await using var sites = new Sites(3);
         foreach (KeyspaceRunner site in sites.All[^(values + 1)..])
@@ -99,7 +97,7 @@ public sealed class LateDeadlineTests
         sites.B.Run("DEL s");
         Sites.Pull(sites.A, sites.B);
         Assert.AreEqual("$-1\r\n", sites.A.Run("GET s"));
-        Assert.AreEqual(0, KeysOf(sites.A));
+        Assert.AreEqual(1, KeysOf(sites.A));
 
         await RestartAsync(sites.A);
         Assert.AreEqual("$-1\r\n", sites.A.Run("GET s"));
@@ -161,9 +159,8 @@ public sealed class LateDeadlineTests
         sites.AssertSame();
     }
 
-    /// <summary>Hiding the older elements would take many times their memory, so they are shown until the deadline is final.</summary>
     [TestMethod]
-    public async Task Deadline_OfALargeResidentCollection_IsDoubtedWithoutRewritingIt()
+    public async Task Deadline_OfALargeResidentCollection_HidesTheOlderElements()
     {
         await using var sites = new Sites(2, new RunnerSettings(MemoryMax: 4 * 1024 * 1024));
         sites.A.Connection.RunTransaction(Enumerable.Range(0, 5000).Select(static i => (string[])["BAG.PUT", "bag", $"{i}", "v"]));
@@ -174,7 +171,7 @@ public sealed class LateDeadlineTests
 
         Sites.Pull(sites.A, sites.B);
 
-        Assert.AreEqual(":5001\r\n", sites.A.Run("BAG.COUNT bag"));
+        Assert.AreEqual(":1\r\n", sites.A.Run("BAG.COUNT bag"));
         sites.A.Cluster.StableThrough = static (_, now) => now;
         await sites.A.Keyspace.TickAsync();
         Expect(sites.A, "after");
@@ -247,8 +244,8 @@ public sealed class LateDeadlineTests
         Array.ForEach(sites.All, site => site.Advance(200));
         sites.A.Run("ZADD z " + string.Join(' ', Enumerable.Range(30, 30).Select(static i => $"{i} m{i}")));
         Sites.Pull(sites.A, sites.B);
-        await sites.A.Keyspace.CheckpointAsync();
         Assert.AreEqual(":30\r\n", sites.A.Run("ZCARD z"));
+        await sites.A.Keyspace.CheckpointAsync();
         return sites;
     }
 

@@ -20,7 +20,8 @@ public sealed class ExpiryDuringOutageTests
     {
         using var cluster = new ScenarioCluster(delivery);
         cluster.A.Keyspace.EnabledEvents = KeyspaceEvents.Expired | KeyspaceEvents.Keyevent;
-        cluster.Run(cluster.A, "SET known v EX 10", "SADD members a b", "EXPIRE members 10", "SET stays v");
+        long before = cluster.A.Keyspace.KeyCount;
+        cluster.Run(cluster.A, "SET known v EX 10", "SADD members a b", "EXPIRE members 10");
         cluster.Agree();
         SimulatedNode[] down = [.. cluster.Nodes.TakeLast(absent)];
         Array.ForEach(down, static node => node.Crash(losesTail: false));
@@ -30,7 +31,7 @@ public sealed class ExpiryDuringOutageTests
         (string, string)[] events =
             [("known", "expired"), ("members", "expired"), ("unknown", "expired"), ("counter", "expired")];
         CollectionAssert.AreEquivalent(events, cluster.A.Notifications);
-        cluster.Expect("DBSIZE", "1");
+        cluster.Expect("DBSIZE", $"{before}");
 
         cluster.Meet();
         Array.ForEach(down, cluster.Start);
@@ -79,14 +80,11 @@ public sealed class ExpiryDuringOutageTests
         Assert.AreEqual("2", ScenarioCluster.Answer(cluster.B, "SCARD s"));
 
         cluster.Meet();
+        cluster.WaitUntil(() => cluster.Nodes.All(node => isRenewed || node.Store.Count < Members / 10), "the purge");
         cluster.Agree();
         cluster.Expect("SCARD s", isRenewed ? $"{Members + 1}" : "2");
         cluster.Expect("SMISMEMBER s m0 m7 late early", isRenewed ? "1 1 1 0" : "0 1 1 0");
         cluster.Expect("TTL s", "-1");
-        if (!isRenewed)
-        {
-            cluster.WaitUntil(() => cluster.Nodes.All(node => node.Store.Count < Members / 10), "the purge");
-        }
 
         cluster.Check();
     }

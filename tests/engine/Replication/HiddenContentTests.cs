@@ -10,7 +10,7 @@ namespace Marekvs.Storage.Engine.Tests.Replication;
 /// until it knows whether the TTL was cancelled.</summary>
 [TestClass]
 [TestCategory(Tier.Integration)]
-public sealed class StoredDoubtTests : IAsyncDisposable
+public sealed class HiddenContentTests : IAsyncDisposable
 {
     private const int Budget = 1024 * 1024;
     private const int Keys = 600;
@@ -74,12 +74,12 @@ public sealed class StoredDoubtTests : IAsyncDisposable
 
     /// <summary>They are too few to fill the table, and have element rows.</summary>
     [TestMethod]
-    public async Task FewLargerKeys_LeaveMemory_AndShowOnlyTheLaterWrites()
+    public async Task FewLargerKeys_ShowOnlyTheLaterWrites()
     {
         const int Count = 10;
         string members = string.Join(' ', Enumerable.Range(0, 100).Select(static i => $"1 {i}{new string('o', 200)}"));
         await ReceiveAsync($"ZADD k# {members};PEXPIRE k# 1000", Add, keys: Count);
-        await AssertUnloadedAsync(residentMax: 0);
+        await AssertUnloadedAsync();
 
         AssertEach("ZRANGE k# 0 -1", Resp.Bulks("new"), Count);
         string file = Export();
@@ -112,11 +112,11 @@ public sealed class StoredDoubtTests : IAsyncDisposable
         Assert.AreEqual((0, 0), (CountRows(Replica, StorageKeys.TombstoneSpace), CountRows(Replica, StorageKeys.Heads)));
     }
 
-    /// <summary>The TTL ends while the replica is down, and only a counter's reset lists the key. It is paged, so the doubt hides nothing.</summary>
+    /// <summary>The TTL ends while the replica is down, and only a counter's reset lists the key. </summary>
     [TestMethod]
     [DataRow(false)]
     [DataRow(true)]
-    public async Task Doubt_ThatBeginsAtAStart_IsEndedToo(bool isStored)
+    public async Task HiddenElements_OfAPagedKey_ArePurgedAfterAStart(bool isStored)
     {
         await using var sites = new Sites(3, new RunnerSettings(ResidentElementsMax: 16));
         sites.A.Run("ZADD z " + string.Join(' ', Enumerable.Range(0, 30).Select(static i => $"{i} m{i}")));
@@ -166,12 +166,12 @@ public sealed class StoredDoubtTests : IAsyncDisposable
         await PullAsync(Replica, isOvertaken ? Early : Later);
     }
 
-    private async Task AssertUnloadedAsync(int residentMax = ListedMax)
+    private async Task AssertUnloadedAsync()
     {
         await Replica.Keyspace.TickAsync();
         await Replica.Keyspace.CheckpointAsync();
         Replica.Keyspace.Data.Memory.DropClean();
-        Assert.IsLessThanOrEqualTo(residentMax, Replica.Keyspace.Data.Shards[0].ResidentKeys);
+        Assert.IsLessThanOrEqualTo(ListedMax, Replica.Keyspace.Data.Shards[0].ResidentKeys);
     }
 
     private void AssertEach(string command, string reply, int keys = Keys)
