@@ -30,6 +30,7 @@ public sealed class Cell
     private readonly List<CellDot> _dots = [];
     private readonly List<CounterSlot> _slots = [];
     private readonly List<CellDeadline> _deadlines = [];
+    private Stamp _previousEnd;
 
     /// <summary>The dots, sorted by origin.</summary>
     public IReadOnlyList<CellDot> Dots => _dots;
@@ -58,18 +59,20 @@ public sealed class Cell
     public Stamp HiddenThrough { get; set; }
 
     /// <summary>Where the previous life ended, or zero. It stands for that life's entries, which later ones replace, and
-    /// counts as long as any entry does. It is joined by maximum, and is not part of the digest.</summary>
+    /// counts while it hides content; in a cell without any, while there is an entry. It is joined by maximum, and is not part of the digest.</summary>
     public Stamp PreviousEnd
     {
-        get => field != Stamp.Zero && _deadlines.Exists(static entry => entry.IsLive) ? field : Stamp.Zero;
-        set;
+        get => _previousEnd != Stamp.Zero && (Newest == Stamp.Zero
+            ? _deadlines.Exists(static entry => entry.IsLive)
+            : HoldsBetween(Stamp.Zero, _previousEnd)) ? _previousEnd : Stamp.Zero;
+        set => _previousEnd = value;
     }
 
     /// <summary>Its current life.</summary>
     public Life Life => _deadlines.Count > 0 && IsOfFormat3 && HiddenThrough == Stamp.Zero ? LongestLife() : Life.Of(this);
 
     /// <summary>See <see cref="Life.Cut"/>.</summary>
-    public Stamp Cut => _deadlines.Count == 0 ? HiddenThrough : Life.Cut;
+    public Stamp Cut => _deadlines.Count == 0 && PreviousEnd == Stamp.Zero ? HiddenThrough : Life.Cut;
 
     /// <summary>The oldest write that its content continues, hidden or not. A node that knows it may renew the cell.
     /// </summary>
@@ -399,7 +402,7 @@ public sealed class Cell
         foreach (CellDeadline own in CollectionsMarshal.AsSpan(_deadlines))
         {
             // Its writer may have purged the previous life, which is still here.
-            PreviousEnd = own.Origin == added.Origin ? Stamp.Max(PreviousEnd, own.EndBefore(added)) : PreviousEnd;
+            _previousEnd = own.Origin == added.Origin ? Stamp.Max(_previousEnd, own.EndBefore(added)) : _previousEnd;
         }
 
         int at = FindDeadline(added.Origin, added.IsCarried);
@@ -443,8 +446,6 @@ public sealed class Cell
             AddDeadline(entry);
         }
 
-        PreviousEnd = Stamp.Max(PreviousEnd, previousEnd);
-
         foreach (CellDot dot in other._dots)
         {
             AddDot(dot);
@@ -454,6 +455,8 @@ public sealed class Cell
         {
             AddSlot(slot, other.Version);
         }
+
+        _previousEnd = Stamp.Max(_previousEnd, previousEnd);
     }
 
     /// <summary>A copy that shares payloads.</summary>
@@ -682,6 +685,8 @@ public sealed class Cell
         if (dot >= 0 && entry >= 0 &&
             (_deadlines[entry].Stamp < _dots[dot].Stamp || IsImplied(_deadlines[entry], _dots[dot])))
         {
+            CellDeadline implied = new(origin, _dots[dot].Stamp, _dots[dot].IsLive ? NoDeadline : DeadDeadline);
+            _previousEnd = Stamp.Max(_previousEnd, _deadlines[entry].EndBefore(implied));
             _deadlines.RemoveAt(entry);
         }
     }

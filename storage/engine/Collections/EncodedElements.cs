@@ -19,7 +19,7 @@ internal static class EncodedElements
     private static (byte[]? Block, int At, RecordState State) _last;
 
     public static bool CanHold(ReadOnlySpan<byte> suffix, in RecordState state) =>
-        state.Cell is { Slots.Count: <= SlotsMax, Deadlines.Count: 0, HiddenThrough.Value: 0 } cell &&
+        state.Cell is { Slots.Count: <= SlotsMax, Deadlines.Count: 0, IsHiding: false } cell &&
         cell.Size == cell.Dots.Count + cell.Slots.Count &&
         (cell.Slots.Count > 0 || cell.Dots is [{ IsUpdate: true }]) && cell.Dots switch
         {

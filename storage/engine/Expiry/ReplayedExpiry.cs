@@ -29,7 +29,9 @@ internal sealed class ReplayedExpiry(CausalContext context, ColdReader reader)
         }
     }
 
-    private bool AreAllDue(KeyEntry entry, long now)
+    /// <summary>Whether all elements of a collection have deadlines up to a time.</summary>
+    /// <exception cref="Abstractions.Storage.StorageException">The store failed.</exception>
+    public bool AreAllDue(KeyEntry entry, long now)
     {
         Collection elements = entry.Elements!;
         byte[] later = StorageKeys.ElementDeadline(now + 1, []);

@@ -187,7 +187,7 @@ internal struct RecordState
     }
 
     public readonly int Cost => (Payload is null ? 0 : Payload.Length + 24) +
-        (Cell is null ? 0 : 200 + (Cell.Slots.Count * 160) + (Cell.Dots.Count * 64) + (Cell.Deadlines.Count * 24) +
+        (Cell is null ? 0 : 224 + (Cell.Slots.Count * 216) + (Cell.Dots.Count * 80) + (Cell.Deadlines.Count * 48) +
             (Patched?.Overhead ?? 0) + (int)Math.Min(int.MaxValue / 2, CellPayloadBytes(withVisible: true) + SumOverPaged(static value => value.Cost)));
 
     /// <summary>The length of the values in memory that have lost to a concurrent write.</summary>
@@ -351,7 +351,7 @@ internal struct RecordState
         }
 
         CellDeadline? own = cell.HasOwnDeadlineOnly && cell.Deadlines[0].Deadline != Cell.NoDeadline ? cell.Deadlines[0] : null;
-        bool hasPlainLife = own is not null || (cell.Deadlines.Count == 0 && cell.HiddenThrough == Stamp.Zero);
+        bool hasPlainLife = own is not null || cell is { Deadlines: [], HiddenThrough.Value: 0 };
         if (hasPlainLife && cell is { Dots: [], Slots: [{ IsPresent: true, ResetAt.Value: 0, EarlierSince.Value: 0 } slot] } &&
             slot.Total.IsInteger && slot.Total.TryGetInteger(out Int128 total) && total >= long.MinValue &&
             total <= long.MaxValue && (own is null || cell.Version == slot.Updated))

@@ -68,7 +68,7 @@ internal sealed class RecordJoins(
         bool isElement = !isValue && data.Types.KindOf(record.Tag) is not null;
         if ((isValue || isElement) && entry.FirstDeadline <= stamp.UnixMilliseconds)
         {
-            EndLifeBefore(entry, isValue, RecordState.Read(record.Delta).Newest);
+            EndLifeBefore(entry, record.Tag, RecordState.Read(record.Delta).Newest);
         }
 
         LifeBounds before = isElement ? default : KeyLives.BoundsOf(entry);
@@ -238,8 +238,16 @@ internal sealed class RecordJoins(
 
     /// <summary>Content that was written after a deadline is about to be joined. What that has ended is purged if it may be,
     /// and otherwise hidden.</summary>
-    private void EndLifeBefore(KeyEntry entry, bool isValue, Stamp written)
+    private void EndLifeBefore(KeyEntry entry, byte tag, Stamp written)
     {
+        bool isValue = tag == data.Types.Single?.Kind.Tag;
+        if (!isValue && entry is { Elements: not null, Value.IsVisible: false } && data.Types.TypeOf(tag) != data.Types.TypeOf(entry) &&
+            _replayed.AreAllDue(entry, Stamp.Min(written, _moment).UnixMilliseconds))
+        {
+            // The writer has purged the expired elements of another type, or would have deleted them.
+            Effects.EmptyElements(entry);
+        }
+
         if (_isReplay && !_isOfComparison)
         {
             _replayed.PurgeBefore(entry, isValue, Stamp.Min(written, _moment), Effects);
