@@ -65,7 +65,7 @@ public readonly record struct Life(Stamp Cut, Stamp Since, Stamp End, long Deadl
             (cell.FindDeadline(winner.Origin) is >= 0 and int own && cell.DeadlineList[own].KeptFrom != Stamp.Zero));
         bool hasLost(in CellDot dot) => dot.IsLive && dot.Stamp > cut && dot.Dot != winner.Dot && !countsAll;
         bool counts(in CellDeadline entry) => entry.IsLive && entry.Reach > cut && entry.Stamp > cell.HiddenThrough &&
-            !(cell.FindDot(entry.Origin) is >= 0 and int at && cell.DotList[at].Stamp == entry.Stamp && hasLost(cell.DotList[at]));
+            !(hasWinner && cell.FindDot(entry.Origin) is >= 0 and int at && cell.DotList[at].Stamp == entry.Stamp && hasLost(cell.DotList[at]));
 
         int count = 0;
         foreach (CellDot dot in cell.DotList)

@@ -120,7 +120,7 @@ public sealed class StoredFormatTests
     [TestMethod]
     public async Task Rows_OfALargeCollection_HaveTheseBytes() => Assert.AreEqual(
         $"""
-        10 0000 {HashOfK} 6B = 8101 C8 0100000000007307 0D 20 01 C801 724DEA7044EEF3CE 1E
+        10 0000 {HashOfK} 6B = 8101 C8 0100000000007307 16 A001 01 C801 724DEA7044EEF3CE 1E 0000007C291F9401
         11 0000 0773000000000001 C8 C24A77D5 6E616D65 = 00 {Dot} 76616C7565
         13 0000 0773 = slice
         16 6F = 0100000000000000

@@ -109,8 +109,8 @@ public sealed class GoldenBytesTests
         Cell cell = CellDelta.Put(null, Write, "v"u8.ToArray());
         cell.Join(CellDelta.Expire(cell, new Dot(new Stamp(Time.Value + 1), Other), 255));
         AssertBytes(
-            "0501" + OriginHex + StampHex + "01" + "0176" + "02" + OriginHex + StampHex + "0000000000000080" +
-            "0E0C0B0A" + "0907060504030201" + "FF00000000000000",
+            "1501" + OriginHex + StampHex + "01" + "0176" + "02" + OriginHex + StampHex + "0000000000000080" +
+            "0E0C0B0A" + "0907060504030201" + "FF00000000000000" + "00" + "00" + "04",
             cell);
     }
 

@@ -27,7 +27,11 @@ public sealed record Operation(
     int Amount,
     long Deadline,
     IReadOnlySet<int> Covered,
-    IReadOnlySet<int> CoveredDeadlines);
+    IReadOnlySet<int> CoveredDeadlines)
+{
+    /// <summary>Whether it is a put that yields to an earlier one of its kind.</summary>
+    public bool IsIfFirst { get; init; }
+}
 
 /// <summary>What a reader sees of one key, as text that two sides compare.</summary>
 /// <param name="Dots">The live dots.</param>

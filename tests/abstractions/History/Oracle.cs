@@ -20,7 +20,10 @@ public sealed class Oracle
     public HashSet<int> Known(IReadOnlySet<int> known, Func<int, bool> isKey, params OperationKind[] kinds) =>
         [.. known.Where(id => kinds.Contains(_operations[id].Kind) && isKey(_operations[id].Key))];
 
-    public KeyView View(int key)
+    /// <param name="key">The key.</param>
+    /// <param name="shownDeadline">What a replica shows. Where no set deadline is left, any that an increment has
+    /// carried is right.</param>
+    public KeyView View(int key, long shownDeadline)
     {
         var covered = new HashSet<int>(_operations.SelectMany(o => o.Covered));
         var coveredDeadlines = new HashSet<int>(_operations.SelectMany(o => o.CoveredDeadlines));
@@ -28,6 +31,9 @@ public sealed class Oracle
         bool hasCounter = false;
         Int128 sum = 0;
         long deadline = long.MinValue;
+        Operation[] puts = [.. _operations.Where((o, id) => o.Key == key && o.Kind == OperationKind.Put && !covered.Contains(id))];
+        Operation? winner = puts.All(o => o.IsIfFirst) ? puts.MinBy(o => o.Dot) : puts.MaxBy(o => o.Dot);
+        bool isCarried = _operations.Exists(o => o.Key == key && o.Kind == OperationKind.Increment && o.Deadline == shownDeadline);
         for (int id = 0; id < _operations.Count; id++)
         {
             Operation operation = _operations[id];
@@ -47,7 +53,7 @@ public sealed class Oracle
                 sum += operation.Amount;
             }
 
-            if (operation.Kind is OperationKind.Put or OperationKind.Expire && !coveredDeadlines.Contains(id))
+            if ((operation.Kind == OperationKind.Expire || ReferenceEquals(operation, winner)) && !coveredDeadlines.Contains(id))
             {
                 deadline = Math.Max(deadline, operation.Deadline);
             }
@@ -56,6 +62,7 @@ public sealed class Oracle
         return dots.Count == 0 && !hasCounter
             ? KeyView.Absent
             : new KeyView(
-                string.Join(' ', dots.Order()), hasCounter, sum, deadline == long.MinValue ? Cell.NoDeadline : deadline);
+                string.Join(' ', dots.Order()), hasCounter, sum,
+                deadline != long.MinValue ? deadline : isCarried ? shownDeadline : Cell.NoDeadline);
     }
 }

@@ -10,6 +10,8 @@ public sealed class Simulation
 {
     public const int KeyCount = 4;
 
+    private const long FarFuture = 1_000_000_000;
+
     private readonly Random _random;
     private readonly PlantedBug _bug;
     private readonly SimulationMix _mix;
@@ -90,7 +92,7 @@ public sealed class Simulation
         switch (_random.Next(10))
         {
             case < 3:
-                long deadline = _random.Next(3) == 0 ? 1_000_000 + _random.Next(100) : Cell.NoDeadline;
+                long deadline = _random.Next(3) == 0 ? FarFuture + _random.Next(100) : Cell.NoDeadline;
                 DotState state = _random.Next(4) == 0 ? DotState.LiveIfFirst : DotState.Live;
                 byte[] payload = [(byte)dot.Stamp.Value];
                 Commit(replica, dot, OperationKind.Put, key, CellDelta.Put(current, dot, payload, state, deadline), 0, deadline);
@@ -98,12 +100,13 @@ public sealed class Simulation
             case < 6:
                 int amount = _random.Next(-3, 6);
                 Commit(
-                    replica, dot, OperationKind.Increment, key, CellDelta.Increment(current, dot, new CounterSum((Int128)amount)), amount);
+                    replica, dot, OperationKind.Increment, key, CellDelta.Increment(current, dot, new CounterSum((Int128)amount)), amount,
+                    current is { IsVisible: true } ? current.EffectiveDeadline : Cell.NoDeadline);
                 break;
             case < 7:
                 if (current is { IsVisible: true })
                 {
-                    long moment = _random.Next(3) == 0 ? Cell.NoDeadline : 1_000_000 + _random.Next(100);
+                    long moment = _random.Next(3) == 0 ? Cell.NoDeadline : FarFuture + _random.Next(100);
                     Commit(replica, dot, OperationKind.Expire, key, CellDelta.Expire(current, dot, moment), 0, moment);
                 }
 
@@ -134,7 +137,15 @@ public sealed class Simulation
         HashSet<int> coveredDeadlines = replaces || beginsCounter || kind == OperationKind.Expire
             ? _oracle.Known(replica.Known, k => k == key, OperationKind.Put, OperationKind.Expire)
             : [];
-        int id = _oracle.Add(new Operation(kind, key, dot, amount, deadline, covered, coveredDeadlines));
+
+        // It also removes a value of which it has only seen that its deadline was replaced.
+        covered.UnionWith(replica.Known.SelectMany(known => _oracle[known].CoveredDeadlines).Where(put =>
+            _oracle[put] is { Kind: OperationKind.Put } value && value.Key == key &&
+            delta.Dots.Any(dead => !dead.IsLive && dead.Origin == value.Dot.Origin && dead.Stamp >= value.Dot.Stamp)));
+        int id = _oracle.Add(new Operation(kind, key, dot, amount, deadline, covered, coveredDeadlines)
+        {
+            IsIfFirst = delta.Dots.Any(static written => written.State == DotState.LiveIfFirst),
+        });
         if (_bug == PlantedBug.ShipMergedRecord)
         {
             Cell merged = replica[key]?.Clone() ?? new Cell();
@@ -329,7 +340,7 @@ public sealed class Simulation
     {
         for (int key = 0; key < KeyCount; key++)
         {
-            KeyView expected = _oracle.View(key);
+            KeyView expected = _oracle.View(key, View(_replicas[0][key]).Deadline);
             foreach (Replica replica in _replicas)
             {
                 KeyView found = View(replica[key]);
