@@ -20,7 +20,7 @@ internal readonly ref struct GroupPropagation
         _commands = commands;
         foreach (IGrouping<byte[], ElementChange> records in change.Elements.Where(IsOfGroup).GroupBy(GroupOf, BytesComparer.Instance))
         {
-            // One that a doubted deadline hides is found all the same.
+            // One that is hidden with an ended life is found all the same.
             bool isShown = key.TryGet(StreamRecords.Group, records.Key, out _);
             var changed = new ChangedGroup(records.Key, isShown ? StreamGroup.Find(key, records.Key) : null, [.. records]);
             _groups.Add(changed);

@@ -128,7 +128,7 @@ internal sealed class RangeSweepBatches(KeyspaceData data, ColdReader reader, Ch
         }
         else if (isByIndex && hidden is null && ((elements.HasCounters && !sweep.Tombstone.WithCounters) || elements.HasEndedLife))
         {
-            // A concurrent increment moves an element in the index, and a doubted deadline takes it out.
+            // A concurrent increment moves an element in the index, and hiding it takes it out.
             sweep.VisitAll();
         }
         else

@@ -103,7 +103,7 @@ internal sealed class KeyConverter(KeyspaceData data, WriteBatch batch, ValuePag
 
     /// <summary>Writes the head row and the deadline row, and adds the key to its slice.</summary>
     /// <param name="slice">The slice.</param>
-    /// <param name="mayBeHidden">Whether a doubted deadline may hide records that look visible.</param>
+    /// <param name="mayBeHidden">Whether an expiry may hide records that look visible.</param>
     /// <param name="findKeyRow">Looks up the key row. That is a random read, so it is done only where the records do not tell.</param>
     public void Finish(Slice slice, bool mayBeHidden, Func<byte[], LegacyKeyRow?> findKeyRow)
     {
