@@ -54,6 +54,11 @@ public static class Limits
     /// <summary>The memory that is budgeted for each compaction thread after the first: its file buffers, and the index of its output.</summary>
     public const int CompactionThreadBytes = 8 * 1024 * 1024;
 
+    /// <summary>The memory of the edits of one string that not every member has yet; further edits wait or are refused.
+    /// </summary>
+    /// <param name="memoryMax">The memory for data.</param>
+    public static long PendingEditBytesMax(long memoryMax) => Math.Clamp(memoryMax / 8, 16 * 1024 * 1024, 256 * 1024 * 1024);
+
     /// <summary>Deletes that wait for the writes they cover go to disk beyond this much memory, or beyond <see cref="WorkingBytes"/>.</summary>
     public const int PendingDeleteBytesMax = 16 * 1024 * 1024;
 

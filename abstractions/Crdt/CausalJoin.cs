@@ -43,6 +43,7 @@ public static class CausalJoin
             }
         }
 
+        cell.RemoveEditsMissingFrom(other, otherApplied);
         foreach (CellDeadline entry in cell.DeadlineList.ToArray())
         {
             if (entry.IsLive && !Keeps(other, entry) && otherApplied(new Dot(entry.Stamp, entry.Origin)))

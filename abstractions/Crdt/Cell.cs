@@ -19,7 +19,7 @@ namespace Marekvs.Abstractions.Crdt;
 /// <remarks>A record is the whole lattice element: value, counter and time to live of a string or of an element travel
 /// and are merged together. The usual record is 13 bytes long and needs no object. Its bytes: <see cref="CellCodec"/>.
 /// What writes add: <see cref="CellDelta"/>.</remarks>
-public sealed class Cell
+public sealed partial class Cell
 {
     /// <summary>No time to live.</summary>
     public const long NoDeadline = long.MaxValue;
@@ -94,11 +94,12 @@ public sealed class Cell
     public Stamp Newest => ContentAfter(Stamp.Zero).Newest;
 
     /// <summary>The number of its parts, which tells whether something was dropped.</summary>
-    public int Size => _dots.Count + _deadlines.Count + _slots.Sum(static slot => slot.HasEarlier ? 2 : 1);
+    public int Size => _dots.Count + _deadlines.Count + _slots.Sum(static slot => slot.HasEarlier ? 2 : 1) +
+        PendingEdits + (Folded is null ? 0 : 1);
 
     /// <summary>Whether one origin has written its only value or counter and its TTL. The entries then follow from the
     /// deadline and its stamp; see <see cref="AddOwnDeadline"/>.</summary>
-    public bool HasOwnDeadlineOnly => HiddenThrough == Stamp.Zero && PreviousEnd == Stamp.Zero &&
+    public bool HasOwnDeadlineOnly => HiddenThrough == Stamp.Zero && PreviousEnd == Stamp.Zero && Edits is null &&
         _deadlines is [{ IsLive: true, IsCarried: false, KeptFrom.Value: 0 } set, ..] && (_dots, _slots) switch
         {
             ([{ IsLive: true } dot], []) => dot.Origin == set.Origin && _deadlines.Count == 1,
@@ -116,7 +117,7 @@ public sealed class Cell
     public bool IsHiding => Cut != Stamp.Zero;
 
     /// <summary>Whether nothing at all is held, not even a tombstone.</summary>
-    public bool IsEmpty => _dots.Count == 0 && _slots.Count == 0 && _deadlines.Count == 0;
+    public bool IsEmpty => _dots.Count == 0 && _slots.Count == 0 && _deadlines.Count == 0 && Edits is null;
 
     /// <summary>Whether a reader sees the element (deadlines aside).</summary>
     public bool IsVisible
@@ -134,7 +135,7 @@ public sealed class Cell
                 isLive |= Shows(dot, cut);
             }
 
-            return isLive || HasCounter;
+            return isLive || HasCounter || EditsAfter(cut).Newest != Stamp.Zero;
         }
     }
 
@@ -281,10 +282,10 @@ public sealed class Cell
     /// <summary>Whether a reader may see what a slot counts.</summary>
     internal bool Shows(in CounterSlot slot) => Shows(slot, Cut);
 
-    /// <summary>The oldest and the newest stamp of the values and increments after a cut.</summary>
+    /// <summary>The oldest and the newest stamp of the values, edits and increments after a cut.</summary>
     internal (Stamp Oldest, Stamp Newest) ContentAfter(Stamp cut)
     {
-        (Stamp oldest, Stamp newest) = (Stamp.Latest, Stamp.Zero);
+        (Stamp oldest, Stamp newest) = EditsAfter(cut);
         foreach (ref readonly CellDot dot in CollectionsMarshal.AsSpan(_dots))
         {
             if (Shows(dot, cut))
@@ -312,7 +313,11 @@ public sealed class Cell
 
     /// <summary>Joins in a dot.</summary>
     /// <param name="dot">The dot. Its payload is kept by reference.</param>
-    public void AddDot(in CellDot dot) => JoinDot(CellRoots.Meet(this, dot));
+    public void AddDot(in CellDot dot)
+    {
+        JoinDot(CellRoots.Meet(this, dot));
+        ApplyDotsToEdits();
+    }
 
     private void JoinDot(in CellDot dot)
     {
@@ -448,7 +453,8 @@ public sealed class Cell
 
         foreach (CellDot dot in other._dots)
         {
-            AddDot(dot);
+            // The edits meet all dots at once, below: a fold's tombstones would not know of an update that follows.
+            JoinDot(CellRoots.Meet(this, dot));
         }
 
         foreach (CounterSlot slot in other._slots)
@@ -456,13 +462,14 @@ public sealed class Cell
             AddSlot(slot, other.Version);
         }
 
+        JoinEdits(other.Edits);
         _previousEnd = Stamp.Max(_previousEnd, previousEnd);
     }
 
     /// <summary>A copy that shares payloads.</summary>
     public Cell Clone()
     {
-        var copy = new Cell { Version = Version, IsOfFormat3 = IsOfFormat3 };
+        var copy = new Cell { Version = Version, IsOfFormat3 = IsOfFormat3, Edits = Edits };
         (copy.HiddenThrough, copy.PreviousEnd) = (HiddenThrough, PreviousEnd);
         MakeRoom(copy._dots, _dots.Count);
         copy._dots.AddRange(_dots);
@@ -483,6 +490,8 @@ public sealed class Cell
         {
             copy._dots[i] = change(_dots[i]);
         }
+
+        copy.ChangeFold(change);
 
         return copy;
     }
@@ -534,6 +543,7 @@ public sealed class Cell
     public void Clear(VersionVector clear, bool withCounters = false)
     {
         ArgumentNullException.ThrowIfNull(clear);
+        DropEdits(clear.Covers);
         _slots.RemoveAll(slot => withCounters
             ? clear.Covers(new Dot(slot.Generation, slot.Origin))
             : slot.IsPresent && clear.Covers(new Dot(slot.Updated, slot.Origin)));
@@ -552,6 +562,7 @@ public sealed class Cell
     public void DropApplied(Func<Dot, bool> isApplied)
     {
         ArgumentNullException.ThrowIfNull(isApplied);
+        Edits = Edits?.Without(isApplied) is { IsEmpty: false } left ? left : null;
         _deadlines.RemoveAll(entry => entry.IsLive && isApplied(new Dot(entry.Stamp, entry.Origin)));
         _dots.RemoveAll(dot => dot.State is not (DotState.Dead or DotState.Added) && isApplied(dot.Dot));
         _slots.RemoveAll(slot => slot.IsPresent && isApplied(new Dot(slot.Updated, slot.Origin)));
@@ -560,19 +571,20 @@ public sealed class Cell
     /// <summary>Drops everything that is not a tombstone.</summary>
     public void KeepMarkers()
     {
+        Edits = null;
         _dots.RemoveAll(dot => dot.IsLive);
         _deadlines.RemoveAll(entry => entry.IsLive);
         _slots.RemoveAll(slot => slot.IsPresent);
         HiddenThrough = Stamp.Zero;
     }
 
-    /// <summary>Whether a value, an increment or a live entry is stamped within a range.</summary>
+    /// <summary>Whether a value, an edit, an increment or a live entry is stamped within a range.</summary>
     /// <param name="after">The stamp before the range.</param>
     /// <param name="through">Its last stamp.</param>
     public bool HoldsBetween(Stamp after, Stamp through)
     {
         bool isWithin(Stamp stamp) => stamp > after && stamp <= through;
-        return _dots.Exists(dot => dot.IsLive && isWithin(dot.Stamp)) ||
+        return _dots.Exists(dot => dot.IsLive && isWithin(dot.Stamp)) || Edits?.HoldsBetween(after, through) == true ||
             _slots.Exists(slot => slot.IsPresent && (isWithin(slot.Updated) || isWithin(slot.EarlierSince))) ||
             _deadlines.Exists(entry => entry.IsLive && isWithin(entry.Stamp));
     }
@@ -581,6 +593,7 @@ public sealed class Cell
     public void Purge()
     {
         Stamp cut = Cut;
+        PurgeEdits(cut);
         _dots.RemoveAll(dot => dot.IsLive && !Shows(dot, cut));
         _slots.RemoveAll(slot => slot.IsPresent && !Shows(slot, cut));
         DropEarlier(slot => slot.EarlierSince <= cut);

@@ -6,13 +6,14 @@ namespace Marekvs.Abstractions.Crdt;
 /// <remarks>
 /// Canonical bytes, a function of the lattice element; lists sorted by origin; little-endian.
 /// <code>
-/// flags u8: 0x01 many | 0x02 counters | 0x04 deadlines | 0x08 inserted | 0x10 lives
+/// flags u8: 0x01 many | 0x02 counters | 0x04 deadlines | 0x08 inserted | 0x10 lives | 0x80 edits
 /// one live unmarked dot, no slots, no deadline but its own:
 ///   flags | stamp u64 | origin u32 | [deadline i64, when 0x04] | [inserted, when 0x08] | payload to the end
 /// anything else:
 ///   flags | n varint | n x { origin u32 | stamp u64 | state u8 | no removal: length varint, payload }    state: DotState
 ///         | 0x02: version u64 | m varint | m x slot (see CounterSlot)
 ///         | 0x04: k varint | k x { origin u32 | stamp u64 | deadline i64 }
+///         | 0x80: see EditLog
 ///         | 0x10: see LifeCodec
 /// state + 0x80: Added has a Patch in the place of its payload, a live dot the revisions of a PatchedValue behind it
 /// state + 0x40: inserted follows the state of a live dot or a final removal
@@ -28,6 +29,7 @@ public static class CellCodec
     private const byte DeadlinesFlag = 4;
     private const byte InsertedFlag = 8;
     private const byte LivesFlag = 0x10;
+    private const byte EditsFlag = 0x80;
     private const byte InsertedState = 0x40;
     private const byte RootState = 0x20;
     private const byte PatchesFlag = 0x80;
@@ -43,7 +45,7 @@ public static class CellCodec
     {
         ArgumentNullException.ThrowIfNull(cell);
         ArgumentNullException.ThrowIfNull(writer);
-        if (cell.DotList.Exists(static dot => dot.Paged is not null))
+        if (cell.DotList.Exists(static dot => dot.Paged is not null) || cell.Folded?.Paged is not null)
         {
             cell = cell.WithDots(static dot => dot.Load());
         }
@@ -176,6 +178,10 @@ public static class CellCodec
     /// <param name="source">The bytes of one record.</param>
     public static bool IsPatch(ReadOnlySpan<byte> source) =>
         source is [ManyFlag, 1, ..] && source.Length > StateAt && source[StateAt] == PatchState;
+
+    /// <summary>Whether a record has edits.</summary>
+    /// <param name="source">The bytes of one record.</param>
+    public static bool HasEdits(ReadOnlySpan<byte> source) => source is [>= EditsFlag, ..];
 
     /// <summary>Decodes the common record without a <see cref="Cell"/> object.</summary>
     /// <param name="source">The bytes of one record.</param>
@@ -312,7 +318,8 @@ public static class CellCodec
         int counters = cell.SlotList.Count > 0 ? CountersFlag : 0;
         int deadlines = cell.DeadlineList.Count > 0 ? DeadlinesFlag : 0;
         bool hasLives = LifeCodec.IsNeeded(cell);
-        writer.WriteByte((byte)(ManyFlag | counters | deadlines | (hasLives ? LivesFlag : 0)));
+        int edits = cell.HasEdits ? EditsFlag : 0;
+        writer.WriteByte((byte)(ManyFlag | counters | deadlines | edits | (hasLives ? LivesFlag : 0)));
         writer.WriteLength(cell.DotList.Count);
         foreach (CellDot dot in cell.DotList)
         {
@@ -342,6 +349,7 @@ public static class CellCodec
             }
         }
 
+        cell.Edits?.Write(writer);
         if (hasLives)
         {
             LifeCodec.Write(writer, cell.HiddenThrough, cell.PreviousEnd, entries, CollectionsMarshal.AsSpan(cell.SlotList));
@@ -424,7 +432,7 @@ public static class CellCodec
     private static bool ReadMany(Cell cell, ref RecordReader reader, Func<CellDot, EncodedPayload, bool>? omits)
     {
         byte flags = reader.ReadByte();
-        if ((flags & ~(ManyFlag | CountersFlag | DeadlinesFlag | LivesFlag)) != 0 || (flags & ManyFlag) == 0)
+        if ((flags & ~(ManyFlag | CountersFlag | DeadlinesFlag | LivesFlag | EditsFlag)) != 0 || (flags & ManyFlag) == 0)
         {
             throw new RecordFormatException("unknown record flags");
         }
@@ -459,6 +467,11 @@ public static class CellCodec
                 var origin = new Origin(reader.ReadUInt32());
                 cell.DeadlineList.Add(new CellDeadline(origin, new Stamp(reader.ReadUInt64()), reader.ReadInt64()));
             }
+        }
+
+        if ((flags & EditsFlag) != 0)
+        {
+            cell.SetEdits(EditLog.Read(ref reader));
         }
 
         if ((flags & LivesFlag) != 0)
@@ -523,7 +536,7 @@ public static class CellCodec
     /// <summary>Whether the short form holds it all: one live dot without a mark, no deadline but its own.</summary>
     private static bool IsSimple(Cell cell)
     {
-        if (cell.DotList.Count != 1 || cell.SlotList.Count != 0 || cell.HiddenThrough != Stamp.Zero ||
+        if (cell.DotList.Count != 1 || cell.SlotList.Count != 0 || cell.HiddenThrough != Stamp.Zero || cell.HasEdits ||
             cell.DotList[0] is not { State: DotState.Live, Patched: null, HasRoot: false })
         {
             return false;

@@ -28,7 +28,7 @@ public static class CellDelta
         long deadline = Cell.NoDeadline)
     {
         Invariant.That(state is not (DotState.Dead or DotState.Added), "a put leaves a dot of its own");
-        if (state == DotState.LiveUnion && current is not null && deadline == current.EffectiveDeadline &&
+        if (state == DotState.LiveUnion && current is { HasEdits: false } && deadline == current.EffectiveDeadline &&
             FindAdded(current, payload.Span) is { } added)
         {
             return added;
@@ -108,7 +108,7 @@ public static class CellDelta
         foreach (CellDeadline seen in current.DeadlineList)
         {
             // An entry that was replaced before its value arrived: the value would have no TTL.
-            if (!seen.IsLive && current.FindDot(seen.Origin) < 0 && current.DotList.Count > 0)
+            if (!seen.IsLive && current.FindDot(seen.Origin) < 0 && (current.DotList.Count > 0 || current.HasEdits))
             {
                 delta.AddDot(new CellDot(seen.Origin, seen.Stamp, DotState.Dead, default));
             }
@@ -119,6 +119,7 @@ public static class CellDelta
         }
 
         CellRoots.AddTombstones(delta, current);
+        current.AddEditTombstones(delta);
         foreach (CounterSlot seen in current.SlotList)
         {
             if (seen.IsPresent)
@@ -158,6 +159,22 @@ public static class CellDelta
                 ? CounterSlot.Add(null, dot, amount) with { Earlier = own.Worth, EarlierSince = own.Generation }
                 : CounterSlot.Add(current?.FindSlot(dot.Origin), dot, amount),
             dot.Stamp);
+        if (current is { Deadlines.Count: > 0, IsVisible: true, Life: { Deadline: not Cell.NoDeadline } life })
+        {
+            delta.AddDeadline(life.EntryOf(dot, life.Deadline) with { IsCarried = true });
+        }
+
+        return delta;
+    }
+
+    /// <summary>The delta of an edit of a string: the edit, and the TTL that it carries.</summary>
+    /// <param name="current">What the writer sees, or null.</param>
+    /// <param name="dot">The write. No other edit or value of the record may have it.</param>
+    /// <param name="edit">The edit; copied.</param>
+    public static Cell Edit(Cell? current, Dot dot, scoped in StringEdit edit)
+    {
+        Cell delta = current is { IsVisible: false } ? RemoveLeftovers(current) : new Cell();
+        delta.SetEdits(EditLog.Empty.Add(new LoggedEdit(dot, edit.Encode())));
         if (current is { Deadlines.Count: > 0, IsVisible: true, Life: { Deadline: not Cell.NoDeadline } life })
         {
             delta.AddDeadline(life.EntryOf(dot, life.Deadline) with { IsCarried = true });

@@ -4,6 +4,7 @@ namespace Marekvs.Abstractions.Crdt;
 /// <remarks>
 /// <code>
 /// live dot      'v' | origin u32 | stamp u64 | LiveUnion: payload | patched: length u32, hash of touched blocks u64
+/// edits         'd' | XOR of the hashes of their dots, folded or not, and of the patches u64
 /// live deadline 't' | origin u32 | stamp u64 | deadline i64, unless an increment has carried it
 /// slot          'c' | slot (see CounterSlot) | 'e', if it has an earlier total
 /// </code>
@@ -32,12 +33,18 @@ public static class CellDigest
                     writer.WriteBytes(dot.Payload.Span);
                 }
 
-                if (dot.PatchDigest is ulong patches)
+                if (dot.PatchDigest is ulong patches && !cell.HasEdits)
                 {
                     writer.WriteUInt32((uint)dot.Length);
                     writer.WriteUInt64(patches);
                 }
             }
+        }
+
+        if (cell.Edits is { } edits)
+        {
+            writer.WriteByte((byte)'d');
+            writer.WriteUInt64(cell.HashOfBase() ^ edits.Hash);
         }
 
         foreach (CellDeadline entry in cell.DeadlineList)

@@ -28,7 +28,7 @@ public static class CellRoots
         ArgumentNullException.ThrowIfNull(current);
         Dot root = current.DotList.Where(dot => current.Shows(dot)).Select(static dot => RootOf(dot))
             .Concat(current.SlotList.Where(slot => current.Shows(slot)).Select(static slot => RootOf(slot)))
-            .DefaultIfEmpty().Max();
+            .DefaultIfEmpty(current.FirstWrite).Max();
         foreach (ref CellDot dot in CollectionsMarshal.AsSpan(delta.DotList))
         {
             if (dot.IsLive || dot.Origin == root.Origin)
@@ -119,6 +119,13 @@ public static class CellRoots
         return TombstoneOf(dot.Dot) with { Root = root.Origin == dot.Origin && Holds(other, root) ? root : default };
     }
 
+    /// <summary>The tombstone of edits that another state has replaced: by an update, or by anything else.</summary>
+    internal static CellDot ReplacedIn(Cell other, Dot edit) => TombstoneOf(edit) with
+    {
+        Root = other.DotList.Where(dot => dot.IsUpdate && dot.Root.Origin == edit.Origin)
+            .Select(static dot => dot.Root).DefaultIfEmpty().Max(),
+    };
+
     private static Dot RootOf(in CellDot dot) => dot.HasRoot || !dot.HasPayload ? dot.Root : dot.Dot;
 
     private static Dot RootOf(in CounterSlot slot) => new(slot.Updated, slot.Origin);
@@ -129,6 +136,7 @@ public static class CellRoots
     /// <summary>Whether a root, or an update of it, is live in a state.</summary>
     private static bool Holds(Cell cell, Dot root) =>
         cell.DotList.Exists(dot => dot.IsLive && RootOf(dot) == root) ||
+        cell.HasEdit(root) || cell.Edits?.Fold?.First == root ||
         (cell.FindSlot(root.Origin) is { } slot &&
             slot.Generation <= root.Stamp && slot.ResetAt < root.Stamp && root.Stamp <= slot.Updated);
 

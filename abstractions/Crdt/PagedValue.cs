@@ -80,6 +80,22 @@ public sealed class PagedValue(ulong id, int length, ulong? digest, Func<int, by
     /// <param name="index">Its index.</param>
     public bool IsMissing(int index) => index < _storedPages && !_pages.ContainsKey(index);
 
+    /// <summary>Whether a page of a range of bytes would have to be read from the store.</summary>
+    /// <param name="from">The first byte.</param>
+    /// <param name="to">The end of the range.</param>
+    public bool IsMissing(int from, int to)
+    {
+        for (int index = from / ValuePage.Size; from < to && index < ValuePage.CountFor(to); index++)
+        {
+            if (IsMissing(index))
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
     /// <summary>Keeps a page that was read from the store, unless it is there already.</summary>
     /// <param name="index">Its index.</param>
     /// <param name="row">Its row, read since the last change of <see cref="SavedVersion"/>.</param>
@@ -168,6 +184,20 @@ public sealed class PagedValue(ulong id, int length, ulong? digest, Func<int, by
         }
 
         return dot with { Paged = null, Patched = patched, Payload = patched is null ? bytes.AsMemory() : default };
+    }
+
+    /// <summary>Writes a fold into it; nothing has changed if a page cannot be read or allocated. The revisions of
+    /// earlier patches mean nothing from then on.</summary>
+    internal void Overwrite(StringOverlay overlay, int newLength)
+    {
+        int[] indexes = [.. overlay.Pages];
+        Array.ForEach(indexes, index => _pages[index] = Peek(index));
+        SetSummary(newLength, newDigest: null);
+        foreach (int index in indexes)
+        {
+            overlay.ApplyTo(_pages[index].Bytes, index * ValuePage.Size);
+            _pages[index].Version = Version;
+        }
     }
 
     /// <summary>Reads a block, and keeps its page.</summary>

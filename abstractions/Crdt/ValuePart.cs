@@ -39,6 +39,7 @@ public sealed class ValuePart
             int at = index % ValuePage.Blocks;
             page = at == 0 ? value.Paged?.Peek(index / ValuePage.Blocks) : page;
             ValueBlock block = page is null ? ValueBlock.In(value, index) : ValueBlock.Of(page.Bytes, at, page.Revisions[at]) with { Index = index };
+            block.Revision = value.HasPatches ? block.Revision : default;
             if (block.Revision != default || block.Bytes[..].ContainsAnyExcept((byte)0))
             {
                 blocks.Add(block);

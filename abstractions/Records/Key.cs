@@ -69,9 +69,9 @@ public readonly ref struct Key
     public bool TryGet(RecordKind kind, ReadOnlySpan<byte> element, out ElementValue value) =>
         _call.TryGet(this, kind, element, out value);
 
-    /// <summary>The length of a value that is paged from disk. <see cref="TryGet"/> would load all of it, <see cref="ReadPart"/> does not.</summary>
+    /// <summary>The length of a value that is paged from disk, or is long and has edits. <see cref="TryGet"/> would load all of it, <see cref="ReadPart"/> does not.</summary>
     /// <param name="kind">The record kind of a single-record type.</param>
-    /// <returns>0 if the key is absent or has a counter, or if its value is in memory.</returns>
+    /// <returns>0 if the key is absent or has a counter, or if its value is in memory in one piece.</returns>
     public int PagedLength(RecordKind kind) => _call.PagedLength(this, kind);
 
     /// <summary>Reads the first part of a range of a value's payload. Repeat it to get the rest.</summary>
@@ -104,17 +104,20 @@ public readonly ref struct Key
     public bool Put(RecordKind kind, ReadOnlySpan<byte> element, ReadOnlySpan<byte> payload, PutOptions options = default)
         => _call.Put(this, kind, element, payload, options);
 
-    /// <summary>
-    /// Writes bytes into a long value at the cost of these bytes; zeros fill a gap behind its end. The value keeps its dot
-    /// and its time to live, so whoever replaces or removes it elsewhere at the same time takes the change along.
-    /// </summary>
+    /// <summary>Changes a part of a value, so that the change merges with those of other nodes and with a concurrent
+    /// write or delete. It creates an absent key, and keeps the time to live of another.</summary>
+    /// <param name="kind">The record kind of a single-record type.</param>
+    /// <param name="edit">The change; copied. It ends within <see cref="Limits.ValueBytesMax"/>.</param>
+    /// <returns>False if nothing was done, as on a standalone node or with a counter: write the result.</returns>
+    public bool TryEdit(RecordKind kind, scoped in StringEdit edit) => _call.TryEdit(this, kind, edit);
+
+    /// <summary>Writes bytes into a long value of a standalone node, at the cost of these bytes. Zeros fill a gap behind
+    /// its end, and it keeps its time to live.</summary>
     /// <param name="kind">The record kind of a single-record type.</param>
     /// <param name="offset">Where; the bytes end within <see cref="Limits.ValueBytesMax"/>.</param>
     /// <param name="bytes">What; copied.</param>
-    /// <param name="meaning">How it meets other patches.</param>
-    /// <returns>False when nothing was done, as with short values: <see cref="Put"/> the whole.</returns>
-    public bool TryPatch(RecordKind kind, int offset, ReadOnlySpan<byte> bytes, PatchKind meaning) =>
-        _call.TryPatch(this, kind, offset, bytes, meaning);
+    /// <returns>False if nothing was done, as with short values: <see cref="Put"/> the whole.</returns>
+    public bool TryPatch(RecordKind kind, int offset, ReadOnlySpan<byte> bytes) => _call.TryPatch(this, kind, offset, bytes);
 
     /// <summary>Adds to an element's counter; creates it when absent.</summary>
     /// <param name="kind">Its record kind, a dotted cell.</param>

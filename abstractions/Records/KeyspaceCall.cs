@@ -242,14 +242,18 @@ public abstract class KeyspaceCall
     public virtual ReadOnlySpan<byte> ReadPart(Key key, RecordKind kind, int offset, int limit) =>
         TryGet(key, kind, default, out ElementValue value) ? value.Payload[offset..limit] : default;
 
+    /// <summary>See <see cref="Key.TryEdit"/>.</summary>
+    /// <param name="key">The key.</param>
+    /// <param name="kind">The record kind.</param>
+    /// <param name="edit">The change.</param>
+    public virtual bool TryEdit(Key key, RecordKind kind, scoped in StringEdit edit) => false;
+
     /// <summary>See <see cref="Key.TryPatch"/>.</summary>
     /// <param name="key">The key.</param>
     /// <param name="kind">The record kind.</param>
     /// <param name="offset">Where in the value.</param>
     /// <param name="bytes">What is written there.</param>
-    /// <param name="meaning">How it meets other patches.</param>
-    public virtual bool TryPatch(Key key, RecordKind kind, int offset, ReadOnlySpan<byte> bytes, PatchKind meaning) =>
-        false;
+    public virtual bool TryPatch(Key key, RecordKind kind, int offset, ReadOnlySpan<byte> bytes) => false;
 
     /// <summary>See <see cref="Key.Increment"/>.</summary>
     /// <param name="key">The key.</param>

@@ -56,6 +56,9 @@ public sealed class HyperLogLog
     /// <summary>Whether all registers lie side by side.</summary>
     public bool IsDense => View.IsDense;
 
+    /// <summary>The whole value; valid until the next change.</summary>
+    internal ReadOnlyMemory<byte> Memory => _bytes.AsMemory(0, _length);
+
     /// <summary>One without elements.</summary>
     public static HyperLogLog Create()
     {
@@ -136,10 +139,12 @@ public sealed class HyperLogLog
 
     /// <summary>Keeps the larger count of two sketches, and that it is not that of the registers. Counts grow with the
     /// registers, so it is the last that was kept.</summary>
-    internal void RaiseCount(HyperLogLogView other)
+    internal void RaiseCount(HyperLogLogView other) => SetLastCount(Math.Max(View.LastCount, other.LastCount));
+
+    /// <summary>Keeps a count, and that it is not that of the registers.</summary>
+    internal void SetLastCount(long count)
     {
-        Span<byte> count = _bytes.AsSpan(CountAt, sizeof(long));
-        BinaryPrimitives.WriteInt64LittleEndian(count, Math.Max(View.LastCount, other.LastCount));
+        BinaryPrimitives.WriteInt64LittleEndian(_bytes.AsSpan(CountAt), count);
         MarkStale();
     }
 

@@ -33,7 +33,13 @@ internal static class SketchCommands
                 sketch.Add(call.Args[next]);
             }
 
-            key.WriteAdded(call, sketch);
+            SketchAdditions? additions = call.Keyspace.IsAlone ? null : new SketchAdditions();
+            for (int i = 2; additions is not null && i < call.Args.Count; i++)
+            {
+                additions.Add(call.Args[i]);
+            }
+
+            key.WriteAdded(call, sketch, additions);
             return Reply.Integer(1);
         }
         catch (RecordFormatException)
@@ -46,7 +52,7 @@ internal static class SketchCommands
     {
         if (call.Args.Count > 2)
         {
-            return TryUnite(call, out byte[] registers, out _, out Reply mistake)
+            return TryUnite(call, firstSource: 1, out byte[] registers, out _, out Reply mistake)
                 ? Reply.Integer(HyperLogLogEstimate.Of(registers))
                 : mistake;
         }
@@ -80,7 +86,8 @@ internal static class SketchCommands
 
     internal static Reply Merge(in CommandCall call)
     {
-        if (!TryUnite(call, out byte[] registers, out bool isDense, out Reply error) ||
+        // The destination is only checked: its registers are no addition, and would survive a concurrent delete.
+        if (!TryUnite(call, firstSource: 2, out byte[] registers, out bool isDense, out Reply error) ||
             !SketchKey.TryOpen(call, call.Args[1], out SketchKey destination, out error))
         {
             return error;
@@ -88,13 +95,15 @@ internal static class SketchCommands
 
         HyperLogLog sketch = destination.Copy();
         HyperLogLogUnion.Raise(sketch, registers, isDense);
-        destination.WriteAdded(call, sketch);
+        SketchAdditions? additions = call.Keyspace.IsAlone ? null : new SketchAdditions(isDense);
+        additions?.AddRegisters(registers);
+        destination.WriteAdded(call, sketch, additions);
         return Reply.Ok;
     }
 
-    /// <summary>Takes the largest of each register over all keys of a command.</summary>
+    /// <summary>Takes the largest of each register over the sources of a command, and checks all its keys.</summary>
     private static bool TryUnite(
-        scoped in CommandCall call, out byte[] registers, out bool isDense, out Reply error)
+        scoped in CommandCall call, int firstSource, out byte[] registers, out bool isDense, out Reply error)
     {
         registers = new byte[HyperLogLog.Registers];
         isDense = false;
@@ -111,7 +120,7 @@ internal static class SketchCommands
                 if (key.Exists)
                 {
                     isDense |= key.Sketch.IsDense;
-                    key.Sketch.RaiseTo(registers);
+                    key.Sketch.RaiseTo(i < firstSource ? new byte[HyperLogLog.Registers] : registers);
                 }
             }
             catch (RecordFormatException)

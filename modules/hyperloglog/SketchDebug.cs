@@ -58,7 +58,7 @@ internal static class SketchDebug
         bool hasChanged = sketch.MakeDense();
         if (hasChanged)
         {
-            key.Write(sketch);
+            key.Write(sketch, new SketchAdditions(makesDense: true));
         }
 
         return hasChanged;

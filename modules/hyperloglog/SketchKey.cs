@@ -8,8 +8,8 @@ using Marekvs.Abstractions.Sketches;
 namespace Marekvs.Modules.HyperLogLogs;
 
 /// <summary>
-/// A key that holds a sketch or nothing. A sketch is a string as any other, so every command of strings works on it; what
-/// this module writes is marked so that sketches written on several nodes at once are united.
+/// A key that holds a sketch or nothing. A sketch is a string as any other, so every command of strings works on it; in a
+/// cluster, what is added to it is an edit of that string.
 /// </summary>
 internal readonly ref struct SketchKey
 {
@@ -92,14 +92,21 @@ internal readonly ref struct SketchKey
     }
 
     /// <summary>Writes a sketch; the key keeps its time to live.</summary>
-    internal void Write(HyperLogLog sketch) =>
-        _key.Put(_kind, default, sketch.Bytes, new PutOptions(keepDeadline: true, state: DotState.LiveUnion));
+    /// <param name="sketch">The result.</param>
+    /// <param name="additions">What has made it; null on a standalone node.</param>
+    internal void Write(HyperLogLog sketch, SketchAdditions? additions)
+    {
+        if (additions is null || !additions.TryGetEdit(sketch.View, out StringEdit edit) || !_key.TryEdit(_kind, edit))
+        {
+            _key.Put(_kind, default, sketch.Bytes, new PutOptions(keepDeadline: true, state: DotState.LiveUnion));
+        }
+    }
 
     /// <summary>Writes a sketch and tells that something was added.</summary>
-    internal void WriteAdded(scoped in CommandCall call, HyperLogLog sketch)
+    internal void WriteAdded(scoped in CommandCall call, HyperLogLog sketch, SketchAdditions? additions)
     {
         sketch.MarkStale();
-        Write(sketch);
+        Write(sketch, additions);
         call.Keyspace.Notify(KeyspaceEvents.String, "pfadd", _key.Name);
     }
 
@@ -112,7 +119,7 @@ internal readonly ref struct SketchKey
             return HyperLogLogView.TryOpen(ReadPrefix(key, kind), out sketch);
         }
 
-        bool isValid = key.TryGet(kind, default, out ElementValue value) && !value.HasCounter && HyperLogLogView.TryOpen(value.Payload, out sketch);
+        bool isValid = key.TryGet(kind, default, out ElementValue value) && HyperLogLogView.TryOpen(value.Payload, out sketch);
         isOverlong = value.Payload.Length > PrefixBytes;
         return isValid;
     }

@@ -1,12 +1,12 @@
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Commands;
+using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
 using Marekvs.Abstractions.Resp;
 
 namespace Marekvs.Modules.Strings;
 
-/// <summary>APPEND and SETRANGE. They run at the owner of the key, since of two concurrent ones one result wins.
-/// </summary>
+/// <summary>APPEND and SETRANGE. They run at the coordinator of the key, since they answer with its length.</summary>
 internal static class StringEdits
 {
     internal static Reply Append(in CommandCall call)
@@ -26,7 +26,7 @@ internal static class StringEdits
             return Reply.Error(RespErrors.StringTooLong);
         }
 
-        StringEditor.Overlay(key, old, old.Length, added, PatchKind.Text);
+        StringEditor.Overlay(key, old, StringEdit.Append(added), old.Length, added);
         call.Keyspace.Notify(KeyspaceEvents.String, "append", key.Name);
         return Reply.Integer(length);
     }
@@ -62,7 +62,7 @@ internal static class StringEdits
             return Reply.Error(RespErrors.StringTooLong);
         }
 
-        int length = StringEditor.Overlay(key, old, (int)offset, patch, PatchKind.Text);
+        int length = StringEditor.Overlay(key, old, StringEdit.Write((int)offset, patch), (int)offset, patch);
         call.Keyspace.Notify(KeyspaceEvents.String, "setrange", key.Name);
         return Reply.Integer(length);
     }

@@ -219,6 +219,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
             .Add(_waits.Arrivals.RunAgain)
             .Add(() => upkeep.Forget(_waits.Memory))
             .Add(_sweeper.Sweep)
+            .Add(new EditFolder(_data, _context, _tombstones, _changes).Sweep)
             .Add(partitions.Sweep)
             .Add(_learner.LearnIfDue)
             .Add(() => upkeep.PackIdleKeys(cache))

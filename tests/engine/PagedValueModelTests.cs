@@ -1,6 +1,7 @@
 using System.Numerics;
 using System.Text;
 using Marekvs.Abstractions.Cluster;
+using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
 using Marekvs.Abstractions.Storage;
 using Marekvs.Modules.Keys;
@@ -21,13 +22,20 @@ public sealed class PagedValueModelTests
     [DataRow(2, 1 << 30)]
     [DataRow(3, 256 * 1024)]
     [DataRow(4, 32 * 1024)]
-    public async Task RandomCommands_AnswerAsTheModel(int seed, int memoryMax)
+    [DataRow(5, 1 << 30, true)]
+    [DataRow(6, 256 * 1024, true)]
+    public async Task RandomCommands_AnswerAsTheModel(int seed, int memoryMax, bool isInCluster = false)
     {
         await using var runner = new KeyspaceRunner(
             new RunnerSettings(MemoryMax: memoryMax), new SortedStore(), new StringsModule(), new KeysModule(), new StepsModule());
         var random = new Random(seed);
         for (int step = 0; step < 800; step++)
         {
+            // In a cluster the changes are edits, which are folded now and then.
+            (runner.Cluster.IsAlone, Stamp stable) = (!isInCluster, Stamp.FromUnixMilliseconds(runner.Now - random.Next(60)));
+            runner.Cluster.StableThrough = (_, now) => isInCluster ? stable : now;
+            runner.Advance(1);
+            await (isInCluster && random.Next(10) == 0 ? runner.Keyspace.TickAsync() : Task.CompletedTask);
             if (random.Next(8) == 0)
             {
                 RunSteps(runner, random, step);
@@ -95,6 +103,9 @@ public sealed class PagedValueModelTests
             case < 23:
                 Write(at, $"{(char)((old & ~1) | (count % 2))}");
                 return ($"SETBIT s {(8 * at) + 7} {count % 2}", Resp.Integer(old & 1));
+            case < 25:
+                Write(at, $"{(char)((old + 7) % 256)}");
+                return ($"BITFIELD s INCRBY u8 {8 * at} 7", Resp.Array(Resp.Integer((old + 7) % 256)));
             case < 27:
                 int next = at + 1 < _model.Length ? _model[at + 1] : 0;
                 Write(at, "\u0001\u0002");

@@ -148,6 +148,8 @@ internal static class NodeChecks
             .. cell.Dots.Select(dot => $"{dot.Origin}@{Describe(dot.Stamp)} {dot.State}"),
             .. cell.Slots.Select(slot => $"{slot.Origin} counts from {Describe(slot.Generation)} " +
                 $"to {Describe(slot.Updated)}, reset at {Describe(slot.ResetAt)}"),
+            .. cell.EditDots.Distinct().Select(edit =>
+                $"{edit.Origin}@{Describe(edit.Stamp)} {(cell.IsFolded(edit) ? "folded" : "edit")}"),
             .. cell.Deadlines.Select(of =>
                 $"{of.Origin}@{Describe(of.Stamp)} ends at {Describe(of.Deadline)}"),
         ]);

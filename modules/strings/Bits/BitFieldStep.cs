@@ -1,5 +1,6 @@
 using System.Text;
 using Marekvs.Abstractions.Commands;
+using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Resp;
 
 namespace Marekvs.Modules.Strings.Bits;
@@ -76,6 +77,14 @@ internal readonly record struct BitFieldStep(
         return true;
     }
 
+    /// <summary>Reads its integer; behind the end there are zeros.</summary>
+    internal Int128 Read(StringView text)
+    {
+        Span<byte> bytes = stackalloc byte[Type.BytesAt(Offset)];
+        text.CopyTo((int)(Offset / 8), bytes);
+        return Type.Read(bytes, Offset);
+    }
+
     /// <summary>The number that the step makes of what is there.</summary>
     internal Int128 ValueFrom(Int128 old) => Kind == BitFieldStepKind.Add ? old + Operand
         : Type.IsSigned ? Operand
@@ -88,7 +97,7 @@ internal readonly record struct BitFieldStep(
         step = default;
         error = default;
         long operand = 0;
-        if (!BitFieldType.TryParse(args[at + 1], out BitFieldType type))
+        if (!TryParseType(args[at + 1], out BitFieldType type))
         {
             error = Reply.Error(
                 "ERR Invalid bitfield type. Use something like i16 u8. Note that u64 is not supported but i64 is."u8);
@@ -107,6 +116,21 @@ internal readonly record struct BitFieldStep(
         }
 
         return !error.IsError;
+    }
+
+    /// <summary>Reads <c>i8</c>, <c>u63</c> and the like. What is unsigned has 63 bits at most, since replies are
+    /// signed.</summary>
+    private static bool TryParseType(ReadOnlySpan<byte> text, out BitFieldType type)
+    {
+        type = default;
+        if (text is not [(byte)'i' or (byte)'u', ..] || !RedisNumber.TryParseInt64(text[1..], out long width) ||
+            width < 1 || width > (text[0] == 'i' ? 64 : 63))
+        {
+            return false;
+        }
+
+        type = new BitFieldType((int)width, text[0] == 'i');
+        return true;
     }
 
     private static bool TryParseOverflow(ReadOnlySpan<byte> text, out BitFieldOverflow overflow)

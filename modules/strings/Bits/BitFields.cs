@@ -1,5 +1,6 @@
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Commands;
+using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
 using Marekvs.Abstractions.Resp;
 using static Marekvs.Abstractions.Commands.KeyUse;
@@ -56,7 +57,7 @@ internal static class BitFields
         {
             foreach (BitFieldStep step in steps)
             {
-                call.Writer.Integer((long)step.Type.Read(text, step.Offset));
+                call.Writer.Integer((long)step.Read(text));
             }
 
             return Reply.Written;
@@ -68,7 +69,7 @@ internal static class BitFields
         if (hasGrown)
         {
             // It grows even when no number fits.
-            editor.Write(end, [], PatchKind.Bits);
+            editor.Write(StringEdit.Write(end, []), end, []);
         }
 
         bool isWritten = false;
@@ -95,7 +96,7 @@ internal static class BitFields
     private static bool Run(BitFieldStep step, ref StringEditor editor, RespWriter writer, out bool isNew)
     {
         isNew = false;
-        Int128 old = step.Type.Read(editor.Text, step.Offset);
+        Int128 old = step.Read(editor.Text);
         if (!step.Writes)
         {
             writer.Integer((long)old);
@@ -112,11 +113,14 @@ internal static class BitFields
         isNew = value != old;
         if (isNew)
         {
-            (int at, int bit) = ((int)(step.Offset / 8), (int)(step.Offset % 8));
-            Span<byte> bytes = stackalloc byte[(bit + step.Type.Width + 7) / 8];
+            int at = (int)(step.Offset / 8);
+            Span<byte> bytes = stackalloc byte[step.Type.BytesAt(step.Offset)];
             editor.Text.CopyTo(at, bytes);
-            step.Type.Write(bytes, bit, value);
-            editor.Write(at, bytes, step.Type.Width == 1 && old == 0 ? PatchKind.Bits : PatchKind.Fields);
+            step.Type.Write(bytes, step.Offset, value);
+            StringEdit edit = step.Kind == BitFieldStepKind.Add
+                ? StringEdit.AddToField(step.Offset, step.Type, step.Operand, step.Overflow)
+                : StringEdit.SetField(step.Offset, step.Type.Width, (long)value);
+            editor.Write(edit, at, bytes);
         }
 
         return true;

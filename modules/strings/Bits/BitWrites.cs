@@ -1,4 +1,5 @@
 using Marekvs.Abstractions.Commands;
+using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
 
 namespace Marekvs.Modules.Strings.Bits;
@@ -32,7 +33,7 @@ internal static class BitWrites
         byte changed = (byte)(value[0] == '1' ? old | bit : old & ~bit);
         if (at >= text.Length || changed != old)
         {
-            StringEditor.Overlay(key, text, at, [changed], changed < old ? PatchKind.Fields : PatchKind.Bits);
+            StringEditor.Overlay(key, text, StringEdit.SetField(offset, width: 1, value[0] - '0'), at, [changed]);
             call.Keyspace.Notify(KeyspaceEvents.String, "setbit", key.Name);
         }
 

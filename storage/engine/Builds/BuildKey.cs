@@ -26,9 +26,10 @@ internal sealed class BuildKey(byte[] name) : KeyHandle
     {
         KeyEntry? entry = live.Exists ? EngineCall.Find(live) : null;
         (Type, Deadline, AverageBytes) = (live.Type, live.Deadline, entry?.Elements?.AverageBytes ?? 0);
-        Value = entry is { Value: { Length: > Abstractions.Limits.ValuePartBytes, HasCounter: false } value }
-            ? new LongValue(value.Dot, value.Length)
-            : null;
+        int length = entry is not { Value.HasCounter: false } ? 0
+            : entry.Value.Edited is null ? entry.Value.Length
+            : live.PagedLength(live.Type!.Kind);
+        Value = length > Abstractions.Limits.ValuePartBytes ? new LongValue(entry!.Value.Dot, length) : null;
     }
 
     /// <summary>Whether the key still has the type and the long value that it had. Other writes of peers do not restart a

@@ -141,7 +141,7 @@ internal sealed class HiddenResult : ResultBuilder
     private static ulong HashOf(RecordKind kind, ReadOnlySpan<byte> element) => XxHash3.HashToUInt64(element, kind.Tag);
 
     private static void Patch(EngineCall call, Key live, RecordKind kind, int offset, ReadOnlySpan<byte> bytes) =>
-        call.PatchWrite(live, kind, EngineCall.Find(live)!.Value.Dot, offset, bytes, PatchKind.Text);
+        call.PatchWrite(live, kind, EngineCall.Find(live)!.Value.Dot, offset, bytes);
 
     private void Replace(EngineCall call, Key result, Key key, long deadline)
     {

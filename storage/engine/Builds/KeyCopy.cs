@@ -49,7 +49,7 @@ internal sealed class KeyCopy(BuildServices services, HiddenResult result, Build
         ulong current = call.DigestOf(from);
         if (deletesSource && _valueDigest is { } digest && current != digest)
         {
-            // A peer has patched a part that may have been copied already.
+            // A peer has edited a part that may have been copied already.
             throw new KeyChangedException();
         }
 

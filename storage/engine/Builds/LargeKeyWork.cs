@@ -1,6 +1,5 @@
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Commands;
-using Marekvs.Abstractions.Records;
 using Marekvs.Abstractions.Resp;
 using Microsoft.Extensions.Logging;
 
@@ -34,8 +33,7 @@ internal sealed class LargeKeyWork(BuildServices services, TimeProvider time) : 
                 return ticket.WaitFor(conflict, writer);
             }
 
-            CommandSpec built = ticket.KeyToRewrite is { } key ? RewriteOf(key) : command;
-            var request = new BuildRequest(built, new KeptArguments(args), session, writer.ProtocolVersion);
+            var request = new BuildRequest(command, new KeptArguments(args), session, writer.ProtocolVersion);
             ticket.Build = build = new Build(services, reservation, request, ticket);
             ticket.ReleaseResources();
             build.Worker = Start(worker => build.Run(worker, IsInline ? null : _builds));
@@ -46,9 +44,7 @@ internal sealed class LargeKeyWork(BuildServices services, TimeProvider time) : 
             build.WakeClient();
         }
 
-        ExecuteOutcome outcome = build.Reply(writer);
-        ticket.HasRewritten = outcome == ExecuteOutcome.Done && ticket.KeyToRewrite is not null && build.IsCommitted;
-        return ticket.HasRewritten ? services.Runner.Execute(command, args, session, writer, ticket) : outcome;
+        return build.Reply(writer);
     }
 
     public Worker Start(Action<Worker> work)
@@ -104,20 +100,6 @@ internal sealed class LargeKeyWork(BuildServices services, TimeProvider time) : 
 
         _builds.Dispose();
     }
-
-    /// <summary>A command without a reply that copies a key onto itself.</summary>
-    private static CommandSpec RewriteOf(byte[] stored) => new("REWRITE", -1, CommandFlags.Write, KeySpec.None, (in CommandCall call) =>
-    {
-        Key key = ((BuildCall)call.Keyspace).OpenStored(stored);
-        ResultBuilder result = key.Replace();
-        if (key.Exists)
-        {
-            result.CopyFrom(key);
-        }
-
-        result.Publish();
-        return Reply.None;
-    });
 
     private static List<byte[]> KeysOf(CommandSpec command, CommandArgs args)
     {

@@ -118,6 +118,7 @@ internal sealed class PublishGate(KeyspaceData data, CausalContext context)
     private bool HasManySurvivors(PublishRecord record, Preload preload) =>
         Find(record.Partition, record.Key) is { } key &&
         (key.Value.Cell?.Dots.Any(dot => dot.Paged is not null && !record.Deleted.Covers(dot.Dot)) == true ||
+            (key.Value.Cell?.Folded?.Paged is not null && !record.Deleted.Covers(key.Value.Dot)) ||
             (preload.NeedsScan(key) && preload.FindScan(key)?.FindCandidates(record.Deleted) is null));
 
     private KeyEntry? Find(ushort partition, byte[] name) => data.ShardOf(partition).Find(data.HashOf(name), name);

@@ -240,6 +240,13 @@ internal sealed class CallDeltas(CausalContext context, CallEffects effects)
         return MergedPayloads.Amend(kind, old, payload);
     }
 
+    /// <summary>Writes an edit of a value, under a timestamp of its own.</summary>
+    public RecordState Edit(KeyEntry entry, RecordKind kind, in RecordState old, scoped in StringEdit edit)
+    {
+        RenewStamp(old);
+        return Join(entry, kind, element: default, old, CellDelta.Edit(old.Cell ?? old.WithDots(static dot => dot), Dot, edit));
+    }
+
     /// <summary>Writes what is to be joined into a value under the dot it has.</summary>
     public void Patch(KeyEntry entry, RecordKind kind, Dot dot, Patch patch)
     {

@@ -195,7 +195,7 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
         _savedPatches.Add(patched.Apply(patch));
         ref UndoStep step = ref Remember(entry, UndoKind.Patch);
         (step.State, step.SavedAt) = (entry.Value, _savedPatches.Count - 1);
-        if (entry.Value.Dot == value.Dot)
+        if (entry.Value.Dot == value.Dot && entry.Value.Edited is null)
         {
             (entry.Value.Payload, entry.Value.Length) = (patched.Bytes.Array, patched.Bytes.Count);
         }

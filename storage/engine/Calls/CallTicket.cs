@@ -127,12 +127,6 @@ public sealed class CallTicket : IValueTaskSource, IKeyWaiter
     /// <summary>Whether the command's result is large, so that it runs in the background.</summary>
     internal bool WantsBuild { get; set; }
 
-    /// <summary>The stored name of a key that the build copies onto itself, before the command runs again.</summary>
-    internal byte[]? KeyToRewrite { get; set; }
-
-    /// <summary>Whether that has been done for the command.</summary>
-    internal bool HasRewritten { get; set; }
-
     internal IRunningBuild? Build { get; set; }
 
     /// <summary>The keys that it holds, if this is the ticket of a build's steps.</summary>
@@ -528,7 +522,6 @@ public sealed class CallTicket : IValueTaskSource, IKeyWaiter
         }
 
         Retry = CallRetry.None;
-        HasRewritten = false;
         WaitState = null;
         WaitedMilliseconds = 0;
         HasWaitedForMemory = AwaitsCheckpoint = HasRunOutOfMemory = false;

@@ -54,16 +54,16 @@ internal readonly ref struct CommandWork(CommandSpec command, CommandArgs args) 
     {
         call.BeginCommand(command, _args);
         Reply reply = Reply.None;
-        LargeResultException? large = null;
+        bool isLarge = false;
         try
         {
             reply = call.Run(command, new CommandCall(command, _args, call, writer, session, retry));
         }
-        catch (LargeResultException e)
+        catch (LargeResultException)
         {
             // What it has written is rolled back, and so must not count against the limit.
             call.Effects.Limit.End();
-            large = e;
+            isLarge = true;
         }
 
         if (call.Needs.HasKeys && !MayAccessValues())
@@ -72,11 +72,10 @@ internal readonly ref struct CommandWork(CommandSpec command, CommandArgs args) 
         }
 
         call.EndCommand(command, _args);
-        if (large is not null && call.Needs.IsEmpty)
+        if (isLarge && call.Needs.IsEmpty)
         {
             // Only now is it known that the command runs on this node, and sees the writes that precede it.
             (call.Ticket!.WantsBuild, call.Ticket.Seed) = (true, (ulong)call.Random.Next());
-            call.Ticket.KeyToRewrite = large.KeyToRewrite;
             call.RunElsewhere();
         }
 

@@ -29,7 +29,7 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
     private readonly CallEffects _effects;
     private readonly CallDeltas _deltas;
     private readonly ValueVerbs _values;
-    private readonly ValuePatches _patches;
+    private readonly ValueEdits _edits;
     private readonly PagedValueReads _paged;
     private readonly ElementVerbs _elements;
     private readonly CallLeases _leases;
@@ -79,7 +79,7 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
         _paged = new PagedValueReads(data, Needs, () => Session is null || Direct!.IsActive);
         _elements = new ElementVerbs(
             this, _deltas, _effects, _types, new CollectionDeletes(this, data, context, _deltas), new KeyRange(data, reader));
-        _patches = new ValuePatches(context, _deltas, _effects, _paged, entry => _elements.Clear(entry), RewriteIfLarge);
+        _edits = new ValueEdits(data, context, _deltas, _effects, _paged);
         Ranges = new CallRanges(this, data, context, _deltas, _elements);
         _effects.AwaitSweep = Ranges.AwaitSweep;
         Notices = new CallNotices(notifications);
@@ -610,12 +610,7 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
 
     public override bool Holds(ReadOnlySpan<byte> name) => _presence.IsHere(KeyspaceData.PartitionOf(name));
 
-    public override Stamp StableThrough(Key key)
-    {
-        ushort partition = KeyspaceData.PartitionOf(key.Name);
-        Stamp stable = _context.StableIn(partition);
-        return _presence.IsHeld(partition) && _context.Applied.IsEven(partition, Origin) && !_context.IsAnyNodeAway ? stable : Stamp.Zero;
-    }
+    public override Stamp StableThrough(Key key) => _context.CompleteThrough(KeyspaceData.PartitionOf(key.Name));
 
     public override void RenewDot() => _deltas.Renew();
 
@@ -698,11 +693,11 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
     }
 
     public override int PagedLength(Key key, RecordKind kind) =>
-        IsSingle(kind) && Find(key) is { Value: { Paged: { } paged, HasCounter: false } } && SeenUnswept(key) is not null ? paged.Length : 0;
+        IsSingle(kind) && Find(key) is { Value.Cell: not null } entry && SeenUnswept(key) is not null ? _paged.LengthOf(entry) : 0;
 
     public override ReadOnlySpan<byte> ReadPart(Key key, RecordKind kind, int offset, int limit) =>
-        IsSingle(kind) && offset < limit && SeenUnswept(key) is { Value.Paged: { } paged } entry
-            ? _paged.Read(entry, paged, offset, limit)
+        IsSingle(kind) && offset < limit && SeenUnswept(key) is { Value: { Paged: not null } or { Edited: not null } } entry
+            ? _paged.Read(entry, offset, limit)
             : base.ReadPart(key, kind, offset, limit);
 
     public override IReadOnlyList<CellDot> DotsOf(Key key, RecordKind kind, ReadOnlySpan<byte> element)
@@ -745,29 +740,49 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
             : _values.Put(entry, kind, payload, options);
     }
 
-    public override bool TryPatch(Key key, RecordKind kind, int offset, ReadOnlySpan<byte> bytes, PatchKind meaning)
+    public override bool TryEdit(Key key, RecordKind kind, scoped in StringEdit edit)
     {
-        Invariant.That(offset >= 0 && offset <= Limits.ValueBytesMax - bytes.Length, "a patch lies within the longest value");
-        return IsSingle(kind) && Seen(key) is { } entry && _patches.TryPatch(entry, kind, offset, bytes, meaning);
+        if (!IsSingle(kind) || !_edits.TakesEdits(kind, Seen(key)?.Value ?? default))
+        {
+            return false;
+        }
+
+        KeyEntry entry = Keys.ForWrite(key, added: kind);
+        Needs.Obstacle ??= IsOfMaster ? null : _edits.FindObstacle(entry, Now);
+        ClearHiddenCollection(entry);
+        _edits.Edit(entry, kind, edit);
+        return true;
     }
 
-    /// <summary>A long value that cannot be patched is first copied onto itself in the background, which makes it this
-    /// node's only value. Then the command runs again.</summary>
-    private void RewriteIfLarge(KeyEntry entry)
+    public override bool TryPatch(Key key, RecordKind kind, int offset, ReadOnlySpan<byte> bytes)
     {
-        if (!_runsCommands && _ticket is { Reservation: null, HasRewritten: false } && _presence.IsHere(entry.Partition) &&
-            IsLarge(entry))
+        Invariant.That(offset >= 0 && offset <= Limits.ValueBytesMax - bytes.Length, "a patch lies within the longest value");
+        if (!IsSingle(kind) || Seen(key) is not { } entry || !_edits.TakesPatch(kind, entry.Value, offset, bytes.Length, out CellDot value))
         {
-            throw new LargeResultException { KeyToRewrite = entry.Name };
+            return false;
+        }
+
+        ClearHiddenCollection(entry);
+        _edits.Patch(entry, kind, value, offset, bytes);
+        return true;
+    }
+
+    /// <summary>Like any write of a value, a partial one deletes a collection that concurrent writes have left under its
+    /// name.</summary>
+    private void ClearHiddenCollection(KeyEntry entry)
+    {
+        if (entry.Elements is { IsVisible: true })
+        {
+            _elements.Clear(entry);
         }
     }
 
     /// <summary>Patches the value that a write has put, unless that has been replaced or removed since.</summary>
-    public void PatchWrite(Key key, RecordKind kind, Dot write, int offset, ReadOnlySpan<byte> bytes, PatchKind meaning)
+    public void PatchWrite(Key key, RecordKind kind, Dot write, int offset, ReadOnlySpan<byte> bytes, bool setsBits = false)
     {
         if (Find(key) is { } entry && entry.Value.TryGetLive(write, out CellDot value))
         {
-            _patches.Write(entry, kind, value, offset, bytes, meaning);
+            _edits.Patch(entry, kind, value, offset, bytes, setsBits);
         }
     }
 
@@ -831,7 +846,11 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
     public override void Memoize(Key key, RecordKind kind, int at, ReadOnlySpan<byte> derived)
     {
         Invariant.That(IsSingle(kind), "only a single record keeps what is computed from it");
-        if (Seen(key) is { Value: { Payload: byte[] payload, Patched: null, Paged: null } } entry)
+        if (Seen(key) is { Value.Edited: { } edited })
+        {
+            derived.CopyTo(edited.ReadAll().AsSpan(at));
+        }
+        else if (Seen(key) is { Value: { Payload: byte[] payload, Patched: null, Paged: null } } entry)
         {
             derived.CopyTo(payload.AsSpan(0, entry.Value.Length)[at..]);
             if (Keys.Blocks.BlockOf(entry) is not 0 and uint block &&
@@ -1002,12 +1021,13 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
     {
         // A shorter value is worth keeping in memory.
         if (limit - offset <= _data.Memory.WorkingBytes || _runsCommands || !Needs.IsEmpty ||
-            SeenUnswept(key) is not { Value: { Paged: { } paged, HasCounter: false } } entry)
+            SeenUnswept(key) is not { Value.PagedLength: > 0 } entry ||
+            (entry.Value.TryGetBase(out CellDot value) && value is { Paged: null, Length: > Limits.LoadedValueBytesMax }))
         {
             return false;
         }
 
-        _stream = _reader.Streams.OpenValue(entry, paged, offset, limit, _ticket?.Reserving);
+        _stream = _reader.Streams.OpenValue(entry, offset, limit, _ticket?.Reserving);
         return true;
     }
 

@@ -227,6 +227,14 @@ internal sealed class CausalContext
             }
         }
 
+        foreach (Dot edit in cell.EditDots)
+        {
+            if (edit.Origin != except)
+            {
+                Mention(partition, edit);
+            }
+        }
+
         foreach (CellDeadline entry in cell.Deadlines)
         {
             if (entry.Origin != except)
@@ -273,6 +281,15 @@ internal sealed class CausalContext
             : Faults.HasFlag(ReplicationFault.ForgetResets) ? now
             : Cluster.StableThrough(partition, now);
     }
+
+    /// <summary>Up to where every member has all writes to a partition, and this node has all that were concurrent
+    /// with them. It is zero while a member is away.</summary>
+    /// <remarks>That is checked twice, since a member may leave or return between the reads.</remarks>
+    public Stamp CompleteThrough(ushort partition) =>
+        !IsAnyNodeAway && StableIn(partition) is var stable && Presence.IsHeld(partition) &&
+        Applied.IsEven(partition, Origin) && !IsAnyNodeAway
+            ? stable
+            : Stamp.Zero;
 
     /// <summary>Forgets what waited only for others to know of it.</summary>
     /// <returns>Whether so many deletes remain that a checkpoint has to move them to the store.</returns>

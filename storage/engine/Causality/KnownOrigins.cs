@@ -77,6 +77,11 @@ internal sealed class KnownOrigins
             Admit(dot.IsUpdate ? dot.Root.Origin : dot.Origin);
         }
 
+        foreach (Dot edit in cell.EditDots)
+        {
+            Admit(edit.Origin);
+        }
+
         foreach (CellDeadline entry in cell.Deadlines)
         {
             Admit(entry.Origin);

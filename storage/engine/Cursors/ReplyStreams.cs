@@ -31,15 +31,18 @@ internal sealed class ReplyStreams(IStore store, ElementReader elements, HeapRoo
         return Add(new ElementStream(kind, elements.Open(entry, low, high, range.Reverse, out _), changed, range, now, answer) { Bytes = held.Total });
     }
 
-    /// <summary>Streams the bytes of a key's paged value from one offset up to another.</summary>
+    /// <summary>Streams the bytes of a key's paged or edited value from one offset up to another.</summary>
     /// <exception cref="StorageException">The store failed.</exception>
-    public ReplyStream OpenValue(KeyEntry entry, PagedValue value, int from, int to, Action<long>? reserving)
+    public ReplyStream OpenValue(KeyEntry entry, int from, int to, Action<long>? reserving)
     {
+        entry.Value.TryGetBase(out CellDot value);
+        StringOverlay? edits = entry.Value.Edited?.Snapshot(out value);
         (int first, int end) = (from / Limits.ValuePageBytes, StoredValue.PagesFor(to));
         var held = new HeldBytes(room, reserving);
+        held.Add(entry.Value.EditCost);
         var row = new RecordWriter();
         Dictionary<int, byte[]> unsaved = [];
-        PagedValue.WriteUnsaved(new CellDot { Paged = value }, row, index =>
+        PagedValue.WriteUnsaved(value, row, index =>
         {
             if (index >= first && index < end)
             {
@@ -47,8 +50,11 @@ internal sealed class ReplyStreams(IStore store, ElementReader elements, HeapRoo
                 held.Add(row.Length);
             }
         });
-        byte[] keyOf(int index) => StorageKeys.ValuePage(StoredName.SpaceOf(entry.Name), value.Home, value.Id, index);
-        return Add(new ValueStream(store.ScanOnce(keyOf(first), keyOf(end)), unsaved, from, to) { Bytes = held.Total });
+
+        // No rows have the ID 0.
+        (ulong home, ulong id) = (value.Paged?.Home ?? 0, value.Paged?.Id ?? 0);
+        byte[] keyOf(int index) => StorageKeys.ValuePage(StoredName.SpaceOf(entry.Name), home, id, index);
+        return Add(new ValueStream(store.ScanOnce(keyOf(first), keyOf(end)), unsaved, edits, from, to) { Bytes = held.Total });
     }
 
     /// <summary>Streams the keys of a space in some partitions. All shards are locked.</summary>

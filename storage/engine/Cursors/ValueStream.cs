@@ -7,9 +7,11 @@ namespace Marekvs.Storage.Engine;
 /// <summary>Writes a range of a paged value, and the end of its bulk string.</summary>
 /// <param name="scan">The page rows of that range.</param>
 /// <param name="unsaved">The rows of the pages that the store lacked at the time of the call, by index.</param>
+/// <param name="edits">What pending edits had written over them, or null.</param>
 /// <param name="from">The first byte.</param>
 /// <param name="to">The end, exclusive.</param>
-internal sealed class ValueStream(IStoreScan scan, Dictionary<int, byte[]> unsaved, int from, int to) : ReplyStream(scan)
+internal sealed class ValueStream(IStoreScan scan, Dictionary<int, byte[]> unsaved, StringOverlay? edits, int from, int to)
+    : ReplyStream(scan)
 {
     private int _offset = from;
 
@@ -18,7 +20,7 @@ internal sealed class ValueStream(IStoreScan scan, Dictionary<int, byte[]> unsav
     protected override bool WriteNext(RespWriter writer)
     {
         ReadOnlySpan<byte> part = Pages.Read(_offset, to);
-        writer.Raw(part);
+        writer.Raw(edits is null ? part : edits.Over(part, _offset));
         _offset += part.Length;
         if (_offset == to)
         {

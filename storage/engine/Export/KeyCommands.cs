@@ -13,6 +13,9 @@ internal sealed class KeyCommands(KeyspaceData data, ColdReader reader, EngineCa
 {
     private const long ResentBytesMax = 256L * Limits.ResentElementsMax;
 
+    /// <summary>After a network partition, each edit that arrives would have all later ones sent again.</summary>
+    private const int ReorderedEditsMax = 4096;
+
     private readonly CallTicket _ticket = new();
 
     /// <param name="entry">The key as it is.</param>
@@ -35,9 +38,14 @@ internal sealed class KeyCommands(KeyspaceData data, ColdReader reader, EngineCa
             return commands;
         }
 
+        if (was.ReorderedEdits > ReorderedEditsMax)
+        {
+            throw TooMany(entry);
+        }
+
         bool isNew = wasExpired || was.Type != type;
-        KeyChange change = (isNew || was.IsValueReplaced) && entry.Value.Paged is { } paged && data.LargeKeys.IsLarge(paged.Length, data.Memory.BytesMax)
-            ? new(isNew: true, [], PagesOf(paged) ?? throw TooMany(entry))
+        KeyChange change = (isNew || was.IsValueReplaced) && entry.Value.PagedLength is > 0 and int length && data.LargeKeys.IsLarge(length, data.Memory.BytesMax)
+            ? new(isNew: true, [], PagesOf(entry.Value, length) ?? throw TooMany(entry))
             : isNew ? new(isNew, AllOf(entry, type), []) : new(isNew, was.Elements, was.Patches);
         entry.IsHollow = false;
         try
@@ -101,15 +109,15 @@ internal sealed class KeyCommands(KeyspaceData data, ColdReader reader, EngineCa
 
     /// <summary>The patches that make a value: its last page, and the others that are not all zeros.</summary>
     /// <returns>Null if they exceed the working memory.</returns>
-    private List<Range>? PagesOf(PagedValue value)
+    private List<Range>? PagesOf(in RecordState value, int length)
     {
         List<Range> pages = [];
         long left = Limits.WorkingBytes(data.Memory.BytesMax);
-        for (int from = 0; from < value.Length && left >= 0;)
+        for (int from = 0; from < length && left >= 0;)
         {
-            ReadOnlySpan<byte> page = value.Read(from, value.Length);
+            ReadOnlySpan<byte> page = value.ReadPart(from, length);
             int to = from + page.Length;
-            if (to == value.Length || page.ContainsAnyExcept((byte)0))
+            if (to == length || page.ContainsAnyExcept((byte)0))
             {
                 pages.Add(from..to);
                 left -= page.Length;

@@ -1,3 +1,4 @@
+using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Propagation;
 using Marekvs.Abstractions.Records;
 
@@ -23,10 +24,13 @@ internal sealed class KeyDifference(KeyTypeCatalog types)
     /// <summary>The deadline it was given.</summary>
     public long Deadline => _value.IsVisible  ? _value.Deadline : _register.Deadline;
 
-    /// <summary>Whether its single record says something else, and not by patches alone.</summary>
+    /// <summary>Whether its single record says something else, and not by edits or patches alone.</summary>
     public bool IsValueReplaced { get; private set; }
 
     public IReadOnlyList<Range> Patches => _patches is null || IsValueReplaced ? [] : (IReadOnlyList<Range>)_patches;
+
+    /// <summary>The number of edits that a new one was inserted before.</summary>
+    public int ReorderedEdits { get; private set; }
 
     /// <summary>The elements that differ, of the type that it shows.</summary>
     public IReadOnlyList<ElementChange> Elements => (IReadOnlyList<ElementChange>?)_elements ?? [];
@@ -50,6 +54,7 @@ internal sealed class KeyDifference(KeyTypeCatalog types)
     {
         (_written, _elements, _patches, _value, _register, Type) = (null, null, null, default, default, null);
         Existed = IsValueReplaced = _isRefilled = false;
+        ReorderedEdits = 0;
     }
 
     /// <param name="entry">The key; it is still counted as it was.</param>
@@ -75,6 +80,9 @@ internal sealed class KeyDifference(KeyTypeCatalog types)
 
             switch (step.Kind)
             {
+                case UndoKind.Value when entry.Value.Edited is not null:
+                    value ??= step.State;
+                    break;
                 case UndoKind.Value:
                     value ??= step.State;
                     IsValueReplaced |= step.SavedAt >= 0 || !ShowsSame(step.State, entry.Value);
@@ -97,14 +105,33 @@ internal sealed class KeyDifference(KeyTypeCatalog types)
             }
         }
 
+        if (value is { } before && entry.Value.Edited is { } edited)
+        {
+            FindEdited(before, entry.Value, edited);
+        }
+
         (_value, _register) = (value ?? entry.Value, register ?? entry.Elements?.Register ?? default);
         Type = _value.IsVisible ? types.Single : _isRefilled || entry.Elements is null ? null : FindElements(entry.Elements, effects);
     }
 
     private static bool ShowsSame(in RecordState left, in RecordState right) =>
-        left.IsVisible == right.IsVisible && left.Dot == right.Dot && left.HasCounter == right.HasCounter &&
+        left.Edited is null && left.IsVisible == right.IsVisible && left.Dot == right.Dot &&
+        left.HasCounter == right.HasCounter && left.Cell?.Folded?.Dot == right.Cell?.Folded?.Dot &&
         left.CounterWorth.Equals(right.CounterWorth) && ReferenceEquals(left.Paged, right.Paged) &&
         (left.Paged is not null || left.Visible.SequenceEqual(right.Visible));
+
+    private void FindEdited(in RecordState before, in RecordState after, in EditedString edited)
+    {
+        int reordered = 0;
+        List<Range>? ranges = before.HasCounter || after.HasCounter
+            ? null
+            : edited.RangesChangedSince(before.WithDots(static dot => dot), out reordered);
+        ReorderedEdits = reordered;
+
+        // One command is cheaper than many for a short string.
+        IsValueReplaced |= ranges is null || (ranges.Count > 1 && after.PagedLength == 0);
+        (_patches ??= []).AddRange(ranges ?? []);
+    }
 
     /// <returns>The type that the collection showed.</returns>
     private KeyType? FindElements(Collection elements, CallEffects effects)

@@ -181,8 +181,8 @@ public sealed class KeyspaceSnapshot : IDataSnapshot
     /// <summary>The paged value that readers of a key see, or the default.</summary>
     private static StoredValue FindShown(in HeadRow head, StoredValue[] stored)
     {
-        Dot shown = ValueOf(head).Dot;
-        return Array.Find(stored, value => value.Dot == shown);
+        ValueOf(head).TryGetBase(out CellDot shown);
+        return Array.Find(stored, value => value.Dot == shown.Dot);
     }
 
     /// <summary>The current head row, with its value even if that is large.</summary>

@@ -77,11 +77,10 @@ internal sealed class SnapshotCall(KeyTypeCatalog types, SnapshotRecords records
         return state.IsVisible;
     }
 
-    public override int PagedLength(Key key, RecordKind kind) =>
-        kind == types.Single?.Kind && _value is { Paged: { } paged, HasCounter: false } ? paged.Length : 0;
+    public override int PagedLength(Key key, RecordKind kind) => kind == types.Single?.Kind ? _value.PagedLength : 0;
 
     public override ReadOnlySpan<byte> ReadPart(Key key, RecordKind kind, int offset, int limit) =>
-        kind == types.Single?.Kind && _value.Paged is { } paged ? paged.Read(offset, limit) : base.ReadPart(key, kind, offset, limit);
+        PagedLength(key, kind) > 0 ? _value.ReadPart(offset, limit) : base.ReadPart(key, kind, offset, limit);
 
     public override IReadOnlyList<CellDot> DotsOf(Key key, RecordKind kind, ReadOnlySpan<byte> element) =>
         Find(kind, element).ToCell().Dots;

@@ -289,7 +289,7 @@ internal sealed class KeyBlock(KeyTypeCatalog types)
     private int LengthOfValue(KeyEntry entry)
     {
         ref readonly RecordState value = ref entry.Value;
-        if (entry.Elements is { IsBlank: false } )
+        if (entry.Elements is { IsBlank: false } || value.Cell?.PendingEdits > 0)
         {
             return 0;
         }

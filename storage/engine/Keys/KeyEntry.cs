@@ -77,6 +77,12 @@ internal sealed class KeyEntry : KeyHandle
     /// <summary>Null for none. While there are some, the key is listed in the <see cref="TombstoneTable"/>.</summary>
     public IncomingValues? Incoming;
 
+    /// <summary>Listed in <see cref="PendingEdits"/>.</summary>
+    public bool IsQueuedForFold;
+
+    /// <summary>For so many turns its edits are not folded, because its value is being sent in parts.</summary>
+    public byte FoldDelay;
+
     /// <summary>Counted in the number of keys.</summary>
     public bool IsCounted;
 

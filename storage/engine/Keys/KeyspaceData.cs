@@ -11,6 +11,9 @@ namespace Marekvs.Storage.Engine;
 /// </summary>
 internal sealed class KeyspaceData
 {
+    /// <summary>A cached string is sent whole with each change, and so are its pending edits.</summary>
+    private const int CachedEditsMax = 1024;
+
     private readonly long _hashSeed;
 
     /// <param name="types">What the modules brought.</param>
@@ -103,6 +106,8 @@ internal sealed class KeyspaceData
 
     public ValuePageRows ValuePages { get; }
 
+    public PendingEdits Edits { get; } = new();
+
     /// <summary>Where the store has deadlines to look at.</summary>
     public StoredDeadlines StoredDeadlines { get; } = new();
 
@@ -147,6 +152,7 @@ internal sealed class KeyspaceData
     public (long Records, long Bytes) SizeOf(KeyEntry key) => key switch
     {
         { Value.IsVisible: false, Elements: { } elements } => LargeKeyLimits.SizeOf(elements),
+        { Value: { HasEdits: true, HasCounter: false } } => (0, key.Value.Length),
         _ => (0, key.Value.TryGetLive(key.Value.Dot, out CellDot value) && ValuePages.CanPage(value) &&
             !key.Value.HasCounter && Types.Single!.Kind.Copy is null ? value.Length : 0),
     };
@@ -154,9 +160,10 @@ internal sealed class KeyspaceData
     /// <summary>Whether other nodes should send their commands to a key instead of caching it.</summary>
     public bool IsTooLargeToCache(KeyEntry? entry) => HasLargeValue(entry) || HasLargeCollection(entry);
 
-    /// <summary>Whether the values of a key, shown or not, are too large to send in one message.</summary>
-    public bool HasLargeValue(KeyEntry? entry) =>
-        entry is not null && LargeKeys.IsMoved((int)Math.Clamp(entry.Value.PagedBytes, entry.Value.Length, int.MaxValue), Memory.BytesMax);
+    /// <summary>Whether the values of a key, shown or not, are too large to send in one message, or its edits too many to
+    /// send with each change.</summary>
+    public bool HasLargeValue(KeyEntry? entry) => entry is not null && (entry.Value.Cell?.PendingEdits > CachedEditsMax ||
+        LargeKeys.IsMoved((int)Math.Clamp(entry.Value.PagedBytes, entry.Value.Length, int.MaxValue), Memory.BytesMax));
 
     /// <summary>The size of the parts of a key that are loaded whole to be sent.</summary>
     public long WholeBytesOf(KeyEntry? entry) =>

@@ -14,7 +14,8 @@ internal struct RecordState
 {
     /// <summary>The visible payload in its first <see cref="Length"/> bytes; null when nothing or only a counter is
     /// visible. Owned by this record, or by its <see cref="Patched"/>: a shorter or equal value may be written into that
-    /// of a plain one in place. It is empty if the value is <see cref="Paged"/>, and <see cref="Visible"/> then throws.</summary>
+    /// of a plain one in place. It is empty if the value is <see cref="Paged"/>, and <see cref="Visible"/> then throws.
+    /// It is also empty if the value is <see cref="Edited"/>, whose <see cref="Length"/> is an estimate.</summary>
     public byte[]? Payload;
 
     /// <summary>Bytes of <see cref="Payload"/> in use; <see cref="CounterLength"/> marks a counter in the fields,
@@ -24,7 +25,10 @@ internal struct RecordState
     private const int CounterLength = -1;
     private const int DeadlineLength = -2;
 
-    /// <summary>Who wrote the visible payload.</summary>
+    /// <summary>The memory of a pending edit and of its evaluation, besides two copies of its bytes.</summary>
+    private const int PendingEditCost = 320;
+
+    /// <summary>Who wrote the visible payload; see <see cref="Cell.FirstWrite"/> if it has edits.</summary>
     public Origin Origin;
 
     /// <summary>When. Of a deadline, when its origin last carried it, or zero.</summary>
@@ -97,7 +101,8 @@ internal struct RecordState
     public readonly CounterSum CounterWorth =>
         IsCounter ? new CounterSum((Int128)Total) : Cell?.CounterWorth ?? default;
 
-    public readonly ReadOnlySpan<byte> Visible => Payload is null ? default : Payload.AsSpan(0, Length);
+    public readonly ReadOnlySpan<byte> Visible =>
+        Payload is null ? default : Cell is { PendingEdits: > 0 } ? ReadEdited() : Payload.AsSpan(0, Length);
 
     public readonly Dot Dot => new(Stamp, Origin);
 
@@ -118,10 +123,33 @@ internal struct RecordState
     public readonly Dot LastDot => new(Stamp.Max(Stamp, DeadlineStamp), Origin);
 
     /// <summary>The visible value, if patches were joined into it.</summary>
-    public readonly PatchedValue? Patched => Cell is not null && TryGetLive(Dot, out CellDot dot) ? dot.Patched : null;
+    public readonly PatchedValue? Patched => Cell is not null && TryGetBase(out CellDot dot) ? dot.Patched : null;
 
-    /// <summary>The visible value, if it is not in memory as a whole.</summary>
-    public readonly PagedValue? Paged => Cell is not null && TryGetLive(Dot, out CellDot dot) ? dot.Paged : null;
+    /// <summary>The visible value, if it is not in memory as a whole and not <see cref="Edited"/>.</summary>
+    public readonly PagedValue? Paged => Cell is not null && Edited is null && TryGetBase(out CellDot dot) ? dot.Paged : null;
+
+    /// <summary>Whether it has edits, folded or not.</summary>
+    public readonly bool HasEdits => Cell is { HasEdits: true };
+
+    /// <summary>The visible value, if pending edits apply to it.</summary>
+    public readonly EditedString? Edited => Cell?.Edited;
+
+    /// <summary>The memory of its pending edits.</summary>
+    public readonly long EditCost => Cell is null ? 0 : ((long)Cell.PendingEdits * PendingEditCost) + (2 * Cell.PendingEditBytes);
+
+    /// <summary>See <see cref="Key.PagedLength"/>.</summary>
+    public readonly int PagedLength => Cell is null || HasCounter ? 0
+        : Edited is not { } edited ? Paged?.Length ?? 0
+        : edited.Length is > KeyRows.InlineValueBytesMax and int length ? length
+        : 0;
+
+    /// <summary>Reads a <see cref="Paged"/> or <see cref="Edited"/> value up to the end of a page, which is read on this
+    /// thread if it is missing.</summary>
+    public readonly ReadOnlySpan<byte> ReadPart(int offset, int end) =>
+        Edited is { } edited ? edited.Read(offset, end) : Paged!.Read(offset, end);
+
+    /// <summary>Finds the visible value, without its pending edits; its payload is not copied.</summary>
+    public readonly bool TryGetBase(out CellDot value) => HasEdits ? Cell!.TryGetBase(out value) : TryGetLive(Dot, out value);
 
     /// <summary>Whether one of its values, visible or not, is paged.</summary>
     public readonly bool HasPages => Cell is not null && SumOverPaged(static _ => 1) > 0;
@@ -147,24 +175,25 @@ internal struct RecordState
     /// <summary>See <see cref="PagedValue.Trim"/>.</summary>
     public readonly void TrimPages()
     {
+        Cell?.Folded?.Paged?.Trim();
         for (int i = 0; i < Cell?.Dots.Count; i++)
         {
             Cell.Dots[i].Paged?.Trim();
         }
     }
 
-    /// <summary>Finds a live dot, visible or not; its payload is not copied.</summary>
+    /// <summary>Finds one of <see cref="Cell.Values"/> that has its bytes, visible or not. They are not copied.</summary>
     public readonly bool TryGetLive(Dot dot, out CellDot live)
     {
         live = Cell is null && Payload is not null
             ? new CellDot(Origin, Stamp, DotState.Live, Payload.AsMemory(0, Length))
-            : default;
+            : Cell?.Folded ?? default;
         for (int i = 0; i < Cell?.Dots.Count && live.Dot != dot; i++)
         {
             live = Cell.Dots[i];
         }
 
-        return live.IsLive && live.Dot == dot;
+        return live.IsLive && live.Dot == dot && Cell?.IsFolded(dot) != true;
     }
 
     /// <summary>Whether the newest write of the dot's origin is the dot's own.</summary>
@@ -183,12 +212,12 @@ internal struct RecordState
             }
         }
 
-        return Cell.FindSlot(dot.Origin) is { } slot && slot.Updated == dot.Stamp;
+        return Cell.HasEdit(dot) || (Cell.FindSlot(dot.Origin) is { } slot && slot.Updated == dot.Stamp);
     }
 
     public readonly int Cost => (Payload is null ? 0 : Payload.Length + 24) +
         (Cell is null ? 0 : 224 + (Cell.Slots.Count * 216) + (Cell.Dots.Count * 80) + (Cell.Deadlines.Count * 48) +
-            (Patched?.Overhead ?? 0) + (int)Math.Min(int.MaxValue / 2, CellPayloadBytes(withVisible: true) + SumOverPaged(static value => value.Cost)));
+            (Patched?.Overhead ?? 0) + (int)Math.Min(int.MaxValue / 2, EditCost + CellPayloadBytes(withVisible: true) + SumOverPaged(static value => value.Cost)));
 
     /// <summary>The length of the values in memory that have lost to a concurrent write.</summary>
     public readonly long SiblingBytes => CellPayloadBytes(withVisible: false);
@@ -300,7 +329,7 @@ internal struct RecordState
     {
         if (Cell is not null)
         {
-            return Cell.Dots.Where(static dot => dot.IsLive).Select(static dot => dot.Dot).Concat(
+            return Cell.Dots.Where(static dot => dot.IsLive).Select(static dot => dot.Dot).Concat(Cell.EditDots).Concat(
                 Cell.Dots.Where(static dot => dot.IsUpdate).Select(static dot => dot.Root)).Concat(
                 Cell.Deadlines.Where(static entry => entry.IsLive).Select(static entry => new Dot(entry.Stamp, entry.Origin)));
         }
@@ -350,6 +379,11 @@ internal struct RecordState
             cell.HiddenThrough = Stamp.Zero;
         }
 
+        if (cell.HasEdits)
+        {
+            return FromEdited(cell, sharesPayload);
+        }
+
         CellDeadline? own = cell.HasOwnDeadlineOnly && cell.Deadlines[0].Deadline != Cell.NoDeadline ? cell.Deadlines[0] : null;
         bool hasPlainLife = own is not null || cell is { Deadlines: [], HiddenThrough.Value: 0 };
         if (hasPlainLife && cell is { Dots: [], Slots: [{ IsPresent: true, ResetAt.Value: 0, EarlierSince.Value: 0 } slot] } &&
@@ -378,9 +412,7 @@ internal struct RecordState
         state.Deadline = cell.EffectiveDeadline;
         if (cell.TryGetVisible(out CellDot dot))
         {
-            state.Payload = dot.Paged is not null ? []
-                : dot.Patched?.Bytes.Array ??
-                    (sharesPayload && MemoryMarshal.TryGetArray(dot.Payload, out ArraySegment<byte> array) && array.Offset == 0 ? array.Array : dot.Payload.ToArray());
+            state.Payload = PayloadOf(dot, sharesPayload);
             state.Length = dot.Length;
             (state.Stamp, state.Generation) = (dot.Stamp, dot.Inserted);
             state.Origin = dot.Origin;
@@ -498,10 +530,27 @@ internal struct RecordState
         }
     }
 
+    private static byte[]? PayloadOf(in CellDot dot, bool sharesPayload) => dot.Paged is not null ? []
+        : dot.Patched?.Bytes.Array ??
+            (sharesPayload && MemoryMarshal.TryGetArray(dot.Payload, out ArraySegment<byte> own) && own.Offset == 0 ? own.Array : dot.Payload.ToArray());
+
+    /// <summary>The edits are not applied until the value is read.</summary>
+    private static RecordState FromEdited(Cell cell, bool sharesPayload)
+    {
+        var state = new RecordState { Cell = cell, Deadline = cell.EffectiveDeadline };
+        (state.Stamp, state.Origin) = cell.FirstWrite;
+        (state.Payload, state.Length) = cell.Edited is { } edited ? ([], edited.EstimatedLength)
+            : cell.TryGetBase(out CellDot value) ? (PayloadOf(value, sharesPayload), value.Length)
+            : (null, 0);
+        return state;
+    }
+
+    private readonly ReadOnlySpan<byte> ReadEdited() => Edited is { } edited ? edited.ReadAll() : Payload.AsSpan(0, Length);
+
     /// <summary>The cell usually has its own copy of the visible payload.</summary>
     private readonly long CellPayloadBytes(bool withVisible)
     {
-        long sum = 0;
+        long sum = withVisible && Cell?.Folded is { Paged: null } folded && !folded.Payload.Span.Overlaps(Payload) ? folded.Length : 0;
         for (int i = 0; i < Cell?.Dots.Count; i++)
         {
             CellDot dot = Cell.Dots[i];
@@ -513,7 +562,7 @@ internal struct RecordState
 
     private readonly long SumOverPaged(Func<PagedValue, long> measure)
     {
-        long sum = 0;
+        long sum = Cell?.Folded?.Paged is { } folded ? measure(folded) : 0;
         for (int i = 0; i < Cell?.Dots.Count; i++)
         {
             sum += Cell.Dots[i].Paged is { } value ? measure(value) : 0;

@@ -39,6 +39,7 @@ internal sealed class ResidentKeys(KeyspaceData data, HybridClock clock, Deadlin
         entry.WrittenThrough = clock.Last;
         shard.Add(entry);
         data.Ledger?.Relist(entry);
+        data.Edits.Note(entry);
         shard.QueueDeadline(entry);
         shard.PackLater(entry);
         MakeRoom(shard, mayEvict);
@@ -133,6 +134,7 @@ internal sealed class ResidentKeys(KeyspaceData data, HybridClock clock, Deadlin
         shard.QueueDeadline(entry);
         shard.PackLater(entry);
         shard.Deleted += wasIndexed && !isIndexed ? 1 : 0;
+        data.Edits.Note(entry);
         shard.MarkDirty(entry);
         shard.Account(entry);
         if (entry is { IsFlushing: false, Elements.IsFarAhead: true } or { Index.Counts.Dirty: SliceDirtyKeysMax } ||

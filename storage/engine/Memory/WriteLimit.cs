@@ -7,11 +7,7 @@ namespace Marekvs.Storage.Engine;
 internal sealed class WriteLimitException : Exception;
 
 /// <summary>The result of the running command is large. It is rolled back, and runs again in the background.</summary>
-internal sealed class LargeResultException : Exception
-{
-    /// <inheritdoc cref="CallTicket.KeyToRewrite"/>
-    public byte[]? KeyToRewrite { get; init; }
-}
+internal sealed class LargeResultException : Exception;
 
 /// <summary>Bounds the memory that the writes of a call take until they are committed.</summary>
 internal sealed class WriteLimit(KeyspaceData data)

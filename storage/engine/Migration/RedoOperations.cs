@@ -123,7 +123,7 @@ internal static class RedoOperations
                     break;
                 case Code.Patch or Code.PatchBits:
                     call.PatchWrite(
-                        key, kind, lastPut, offset: (int)reader.ReadUInt32(), reader.ReadBytes(reader.ReadLength()), code == Code.Patch ? PatchKind.Text : PatchKind.Bits);
+                        key, kind, lastPut, offset: (int)reader.ReadUInt32(), reader.ReadBytes(reader.ReadLength()), setsBits: code == Code.PatchBits);
                     break;
                 case Code.Target:
                     lastPut = ReadDot(ref reader);

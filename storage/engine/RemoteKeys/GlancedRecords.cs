@@ -89,8 +89,8 @@ internal sealed class GlancedRecords(KeyspaceData data, CausalContext context)
         {
             entry.IsUsed = true;
             state = entry.Value;
-            value = state.HasPages ? default : state.Visible;
-            return entry is { Elements: null or { IsBlank: true },  Value: { IsHiding: false, HasPages: false } };
+            value = state.HasPages || state.HasEdits ? default : state.Visible;
+            return entry is { Elements: null or { IsBlank: true },  Value: { IsHiding: false, HasPages: false, HasEdits: false } };
         }
 
         if (shard.Table.FindBlock(key.Hash, key.Name) is not (not 0 and uint block))
@@ -113,7 +113,7 @@ internal sealed class GlancedRecords(KeyspaceData data, CausalContext context)
     {
         value = isReplaced ? default : value;
         long length = state.Cell?.Dots.Sum(static dot => (long)dot.Payload.Length) ?? value.Length;
-        if (length > Limits.GlancedBytesMax || state.Patched is not null || !(isReplaced || IsStable(partition, state)))
+        if (length > Limits.GlancedBytesMax || state.Patched is not null || state.HasEdits || !(isReplaced || IsStable(partition, state)))
         {
             return false;
         }

@@ -137,6 +137,14 @@ internal sealed class OverwriteJoins(KeyspaceData data, CausalContext context, C
             }
         }
 
+        foreach (Origin origin in cell.EditDots.Select(static edit => edit.Origin).Distinct())
+        {
+            if (cell.LastEditThrough(new Dot(overwrite.HorizonOf(origin), origin)) is { } last)
+            {
+                removal.AddDot(new CellDot(origin, last, DotState.Dead, default));
+            }
+        }
+
         foreach (CellDeadline deadline in cell.Deadlines)
         {
             if (deadline.IsLive && deadline.Stamp <= overwrite.HorizonOf(deadline.Origin))

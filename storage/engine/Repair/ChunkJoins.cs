@@ -235,7 +235,7 @@ internal sealed class ChunkJoins(
     /// <summary>Whether the peer has sent all of a value that is paged here. Replacing or deleting ours does not need its bytes.</summary>
     private static bool NeedsWhole(KeyEntry entry, ReadOnlySpan<byte> record) =>
         record.Length > KeyRows.InlineValueBytesMax && !LargeValueRecord.Is(record) &&
-        CellCodec.Read(record).Dots.Any(dot => dot.IsLive && entry.Value.TryGetLive(dot.Dot, out CellDot mine) && mine.Paged is not null);
+        CellCodec.Read(record).Values.Any(dot => dot.IsLive && entry.Value.TryGetLive(dot.Dot, out CellDot mine) && mine.Paged is not null);
 
     /// <summary>Whether a summary names a value that is new here, and whose parts were discarded. The next round sends them again.</summary>
     private bool LacksParts(ushort partition, in KeyChunk chunk) =>
@@ -588,11 +588,11 @@ internal sealed class ChunkJoins(
     /// <summary>Paged payloads are left out: the journal or the store has them already.</summary>
     private void WriteRecord(ushort partition, ReadOnlySpan<byte> name, byte[] suffix, Cell joined)
     {
-        bool isSummary = suffix.Length == 1 && joined.Dots.Any(static dot => dot.Paged is not null);
+        bool isSummary = suffix.Length == 1 && joined.Values.Any(static dot => dot.Paged is not null);
         int token = isSummary ? JournalEntry.BeginRecord(_body, partition, name, LargeValueRecord.Tag, default) : BeginRecord(partition, name, suffix);
         if (isSummary)
         {
-            LargeValueRecord.WriteSummary(_body, joined, joined.Dots.Where(static dot => dot.Paged is not null).ToDictionary(static dot => dot.Dot, static _ => 0));
+            LargeValueRecord.WriteSummary(_body, joined, joined.Values.Where(static dot => dot.Paged is not null).ToDictionary(static dot => dot.Dot, static _ => 0));
         }
         else
         {

@@ -30,7 +30,7 @@ internal static class LargeValueRecord
     /// <summary>Whether a key's value is sent in these forms.</summary>
     public static bool IsNeeded(KeyspaceData data, in RecordState value) =>
         (value.Cell is not null || data.LargeKeys.IsSentInParts(value.Length, data.Memory.BytesMax)) &&
-        value.WithDots(static dot => dot).Dots.Any(dot => IsLarge(data, dot));
+        value.WithDots(static dot => dot).Values.Any(dot => IsLarge(data, dot));
 
     /// <summary>Whether a dot of such a value is sent in parts.</summary>
     public static bool HasParts(KeyspaceData data, in CellDot dot) => dot.Paged is not null || IsLarge(data, dot);
@@ -120,12 +120,17 @@ internal static class LargeValueRecord
         if (IsPart(record))
         {
             Dot written = ReadPart(record).Dot;
-            origins.Admit(written.Origin);
+            if (written.Origin != default)
+            {
+                // The name of a fold has no origin.
+                origins.Admit(written.Origin);
+            }
+
             return written.Stamp;
         }
 
         ReadOnlySpan<byte> cell = CellIn(record, out Dictionary<Dot, int> omitted);
-        int stubs = CellCodec.Read(cell).Dots.Count(
+        int stubs = CellCodec.Read(cell).Values.Count(
             dot => omitted.ContainsKey(dot.Dot) && dot is { Length: 0, HasPatches: false } && data.ValuePages.CanPage(dot));
         RecordFormat.Require(stubs == omitted.Count, "a summary does not match its cell");
         return RecordCheck.Delta(data.Types, origins, data.Types.Single!.Kind.Tag, element: default, cell);

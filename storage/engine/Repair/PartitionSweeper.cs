@@ -247,6 +247,7 @@ internal sealed class PartitionSweeper(
 
         bool hasRemovals = cell.HasMarkers || cell.Slots.Any(static slot => slot.ResetAt > Stamp.Zero);
         return (hasRemovals && entry.WrittenThrough > _written) || cell.Dots.Any(dot => IsNew(dot.Dot)) ||
+            cell.EditDots.Any(IsNew) ||
             cell.Deadlines.Any(deadline => IsNew(new Dot(deadline.Stamp, deadline.Origin))) ||
             cell.Slots.Any(slot => IsNew(new Dot(slot.Updated, slot.Origin)));
     }

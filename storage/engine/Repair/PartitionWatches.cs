@@ -96,6 +96,7 @@ internal sealed class PartitionWatches
 
     private static bool HasSeen(VersionVector vector, Cell cell) =>
         cell.Dots.Any(dot => dot.State != DotState.Dead && vector.Covers(dot.Dot)) ||
+        cell.EditDots.Any(vector.Covers) ||
         cell.Slots.Any(slot => slot.IsPresent && vector.Covers(new Dot(slot.Updated, slot.Origin))) ||
         cell.Deadlines.Any(entry => entry.IsLive && vector.Covers(new Dot(entry.Stamp, entry.Origin)));
 

@@ -45,7 +45,17 @@ internal sealed class ValueReceiver(KeyspaceData data, CallEffects effects)
     /// <summary>The omitted dots of a record whose values are neither in the key nor have arrived in full.</summary>
     public Dot[] FindMissing(KeyEntry? entry, ReadOnlySpan<byte> record)
     {
-        LargeValueRecord.CellIn(record, out Dictionary<Dot, int> omitted);
+        ReadOnlySpan<byte> bytes = LargeValueRecord.CellIn(record, out Dictionary<Dot, int> omitted);
+        if (omitted.Count > 0 && entry?.Value.Cell is { Folded: not null } mine && CellCodec.Read(bytes) is var theirs)
+        {
+            // The join drops these payloads for the fold that is here.
+            IEnumerable<CellDot> folded = mine.Dots.Where(dot => dot.IsLive && mine.IsFolded(dot.Dot));
+            foreach (CellDot dot in mine.IsFoldedBeyond(theirs) ? folded.Append(theirs.Folded!.Value) : folded)
+            {
+                omitted.Remove(dot.Dot);
+            }
+        }
+
         return [.. omitted.Keys.Where(dot => entry?.Value.TryGetLive(dot, out _) != true && !(FindIncoming(entry, dot)?.Length >= omitted[dot]))];
     }
 
@@ -54,6 +64,11 @@ internal sealed class ValueReceiver(KeyspaceData data, CallEffects effects)
     {
         Cell cell = CellCodec.Read(LargeValueRecord.CellIn(record, out Dictionary<Dot, int> omitted));
         Dot[] missing = FindMissing(entry, record);
+        if (cell.Folded is { } folded && missing.Contains(folded.Dot))
+        {
+            cell.DropFold();
+        }
+
         cell.DropApplied(dot => Array.IndexOf(missing, dot) >= 0);
         return cell.WithDots(dot => omitted.ContainsKey(dot.Dot) ? Resolve(entry!, dot) : dot);
     }
@@ -65,8 +80,12 @@ internal sealed class ValueReceiver(KeyspaceData data, CallEffects effects)
             return live with { State = stub.State };
         }
 
+        if (FindIncoming(entry, stub.Dot) is not { } value)
+        {
+            return stub;
+        }
+
         // Patches that have overtaken the value are applied in place, or the join would load all of it.
-        PagedValue value = FindIncoming(entry, stub.Dot)!;
         if (entry.Value.Cell?.Dots.FirstOrDefault(dot => dot.Dot == stub.Dot).Patch is { } waiting)
         {
             value.Apply(waiting);

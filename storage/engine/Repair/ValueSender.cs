@@ -11,6 +11,9 @@ internal sealed class ValueSender(KeyspaceData data)
     /// its partition fails, and a later round starts again.</summary>
     private const int ReplacementsMax = 8;
 
+    /// <summary>A fold would replace the value that is being sent. It waits for about five seconds after each part.</summary>
+    private const byte FoldDelayTurns = 50;
+
     /// <summary>The values that have been sent to their end, with their length at that time.</summary>
     private readonly Dictionary<Dot, int> _sent = [];
 
@@ -93,7 +96,7 @@ internal sealed class ValueSender(KeyspaceData data)
 
         Cell cell = record.State.WithDots(static dot => dot);
         LargeValueRecord.WriteSummary(
-            chunk, cell, cell.Dots.Where(dot => LargeValueRecord.HasParts(data, dot)).ToDictionary(static dot => dot.Dot, dot => _sent[dot.Dot]));
+            chunk, cell, cell.Values.Where(dot => LargeValueRecord.HasParts(data, dot)).ToDictionary(static dot => dot.Dot, dot => _sent[dot.Dot]));
     }
 
     private bool SendsParts(in RecordState value) => _replacements <= ReplacementsMax && LargeValueRecord.IsNeeded(data, value);
@@ -107,12 +110,13 @@ internal sealed class ValueSender(KeyspaceData data)
             return null;
         }
 
+        entry.FoldDelay = FoldDelayTurns;
         if (entry.Value.TryGetLive(_current, out CellDot current))
         {
             return current;
         }
 
-        IReadOnlyList<CellDot> dots = entry.Value.WithDots(static dot => dot).Dots;
+        IReadOnlyList<CellDot> dots = entry.Value.WithDots(static dot => dot).Values;
         foreach (CellDot dot in dots.Where(dot => LargeValueRecord.HasParts(data, dot) && !_sent.ContainsKey(dot.Dot)))
         {
             _replacements += _current != default || _sent.Count >= dots.Count ? 1 : 0;

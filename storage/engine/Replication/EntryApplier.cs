@@ -298,6 +298,9 @@ internal sealed class EntryApplier(
             if (key is { Value.HasPages: true } && records.Tag == data.Types.Single?.Kind.Tag)
             {
                 Preload.NeedPages(key, records.Delta);
+
+                // Redis replicas are sent what the string then says.
+                mayScan |= _joins.HasReplicas && (key.Value.HasEdits || CellCodec.HasEdits(records.Delta));
             }
 
             if (AppliesParts && key is not null && OverwriteRecord.IsOfElements(records))

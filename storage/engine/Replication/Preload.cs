@@ -93,7 +93,7 @@ internal sealed class Preload(KeyspaceData data, ColdReader reader)
         if (Loads < PageLoadsMax && patch is not null && entry.Value.TryGetLive(dot, out CellDot live) && live.Paged is { } value)
         {
             Supplies.Pin(entry);
-            _values.AddRange(patch.Offsets.Where(at => ColdValue.IsMissing(value, at, at + 1))
+            _values.AddRange(patch.Offsets.Where(at => value.IsMissing(at, at + 1))
                 .Select(at => ColdValue.Of(entry, value, at, at + 1)).Distinct());
         }
     }

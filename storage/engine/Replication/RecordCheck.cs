@@ -35,6 +35,9 @@ internal static class RecordCheck
 
         Cell cell = CellCodec.Read(delta);
         origins.Admit(cell);
+        RecordFormat.Require(
+            !cell.HasEdits || (kind is { Merge: null, Test: null } && kind == types.Single?.Kind),
+            "edits for a record that cannot be edited");
         foreach (CellDeadline entry in cell.Deadlines)
         {
             Deadline(types, kind, entry.Deadline);
@@ -77,7 +80,7 @@ internal static class RecordCheck
     /// <summary>The newest stamp a record mentions.</summary>
     public static Stamp NewestOf(Cell cell)
     {
-        Stamp newest = cell.Version;
+        Stamp newest = cell.HasEdits ? Stamp.Max(cell.Version, cell.EditDots.Max(static edit => edit.Stamp)) : cell.Version;
         foreach (CellDot dot in cell.Dots)
         {
             newest = Stamp.Max(newest, Stamp.Max(dot.Stamp, dot.Root.Stamp));

@@ -110,6 +110,9 @@ internal sealed class RecordJoins(
 
     public ValueReceiver LargeValues => field ??= new ValueReceiver(data, Effects);
 
+    /// <summary>Whether Redis replicas are sent the effect of each join.</summary>
+    public bool HasReplicas => changes.Propagate is not null;
+
     /// <summary>Whether a record may give its key a deadline that has passed, so that the key is searched for later elements.</summary>
     public bool MayExpireKey(in JournalEntry.RecordEnumerator record) => record.Tag == data.Types.Single?.Kind.Tag ||
         (record.Tag == StorageKeys.RegisterTag && CellCodec.Read(record.Delta).Deadlines

@@ -82,6 +82,22 @@ internal sealed class LoadedRows
         return added;
     }
 
+    /// <summary>Notes the writes of one origin in a record, if nothing here can concern them.</summary>
+    private bool TryNote(Dot first, Dot last, Stamp cleared, LoadedPartition into)
+    {
+        bool isNew = first.Stamp > cleared && first.Origin != _context.Origin && !into.Applied.Covers(first);
+        if (isNew)
+        {
+            into.Heard.Raise(first.Origin, last.Stamp);
+        }
+
+        return isNew;
+    }
+
+    private bool TryNoteEdited(in RecordState state, Stamp cleared, LoadedPartition into) =>
+        state.Cell is { HasEdits: true, HasMarkers: false, Slots: [] } &&
+        state.LiveDots().All(dot => TryNote(dot, dot, cleared, into));
+
     private bool TryFill(KeyEntry entry, in KeyChunk chunk, LoadedPartition into)
     {
         Stamp cleared = _context.Clears.NewestOf(entry.Partition, entry.Name);
@@ -89,14 +105,12 @@ internal sealed class LoadedRows
         {
             Stamp newest = RecordCheck.InChunk(_data.Types, _context.Origins, records, _scratch);
             RecordState state = RecordState.Read(records.Record, records.Suffix[0] == _data.Types.Single?.Kind.Tag ? _room : null);
-            Dot first = state.FirstDot;
-            if (state.Cell is not null || state.IsEmpty || state.Deadline <= _now || newest > _acceptable ||
-                first.Stamp <= cleared || first.Origin == _context.Origin || into.Applied.Covers(first))
+            if (state.IsEmpty || state.Deadline <= _now || newest > _acceptable ||
+                !(state.Cell is null ? TryNote(state.FirstDot, state.LastDot, cleared, into) : TryNoteEdited(state, cleared, into)))
             {
                 return false;
             }
 
-            into.Heard.Raise(first.Origin, state.LastDot.Stamp);
             _effects.Set(entry, records.Suffix, state);
         }
 

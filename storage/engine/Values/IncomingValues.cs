@@ -23,7 +23,7 @@ internal sealed class IncomingValues(int flush)
     /// <returns>Null if none is left.</returns>
     public IncomingValues? Without(in RecordState record)
     {
-        foreach (CellDot dot in record.Cell?.Dots ?? [])
+        foreach (CellDot dot in record.Cell?.Values ?? [])
         {
             if (dot.IsLive)
             {

@@ -1,3 +1,4 @@
+using Marekvs.Abstractions;
 using Marekvs.Abstractions.Crdt;
 
 namespace Marekvs.Storage.Engine;
@@ -13,12 +14,13 @@ internal sealed class PagedValueReads(KeyspaceData data, ColdNeeds needs, Func<b
     public bool TryGetWhole(KeyEntry entry, out RecordState whole)
     {
         whole = entry.Value;
-        if (whole.Paged is not { } value)
+        if (PagesOf(entry) is not { } value)
         {
+            TakeRoomForEdited(whole);
             return true;
         }
 
-        if (!readsDirectly() && ColdValue.IsMissing(value, 0, value.Length))
+        if (!readsDirectly() && value.IsMissing(0, value.Length))
         {
             needs.Add(new ColdValue(entry));
             return false;
@@ -26,6 +28,7 @@ internal sealed class PagedValueReads(KeyspaceData data, ColdNeeds needs, Func<b
 
         data.Room.Take(whole.PagedBytes);
         whole = whole.Load();
+        TakeRoomForEdited(whole);
         if (!readsDirectly())
         {
             entry.Value = whole;
@@ -35,19 +38,40 @@ internal sealed class PagedValueReads(KeyspaceData data, ColdNeeds needs, Func<b
         return true;
     }
 
+    /// <summary>See <see cref="Abstractions.Records.Key.PagedLength"/>. After a miss it is only an estimate.</summary>
+    public int LengthOf(KeyEntry entry) => HasEdited(entry) ? entry.Value.PagedLength : entry.Value.Length;
+
     /// <summary>See <see cref="Abstractions.Records.Key.ReadPart"/>.</summary>
-    public ReadOnlySpan<byte> Read(KeyEntry entry, PagedValue value, int offset, int end) =>
-        Has(entry, value, offset, offset + 1, readAhead: end) ? value.Read(offset, end) : default;
+    public ReadOnlySpan<byte> Read(KeyEntry entry, int offset, int end) =>
+        HasEdited(entry) && (PagesOf(entry) is not { } value || Has(entry, value, offset, offset + 1, readAhead: end))
+            ? entry.Value.ReadPart(offset, end)
+            : default;
 
     /// <summary>Whether a range of bytes can be used now. If not, the pages up to <paramref name="readAhead"/> are requested.</summary>
     public bool Has(KeyEntry entry, PagedValue value, int from, int to, int readAhead)
     {
-        if (readsDirectly() || !ColdValue.IsMissing(value, from, to))
+        if (readsDirectly() || !value.IsMissing(from, to))
         {
             return true;
         }
 
         needs.Add(ColdValue.Of(entry, value, from, readAhead));
         return false;
+    }
+
+    private static PagedValue? PagesOf(KeyEntry entry) => entry.Value.TryGetBase(out CellDot value) ? value.Paged : null;
+
+    /// <summary>Applies the pending edits, unless one of them reads a page that has to be loaded.</summary>
+    private bool HasEdited(KeyEntry entry) =>
+        entry.Value.Edited is not { PagedBase: { } value } edited || edited.Prepare() is not { } missing ||
+        Has(entry, value, missing.Start.Value, missing.End.Value, readAhead: missing.End.Value);
+
+    /// <summary>An edited value is put together for each read.</summary>
+    private void TakeRoomForEdited(in RecordState value)
+    {
+        if (value.Length >= HeapRoom.AskFrom && value.Edited is not null)
+        {
+            data.Room.Take(value.Length);
+        }
     }
 }

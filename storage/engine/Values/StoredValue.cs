@@ -54,7 +54,7 @@ internal readonly record struct StoredValue(Dot Dot, ulong Home, ulong Id, int L
         Cell attached = CellCodec.Read(cell).WithDots(dot => Array.FindIndex(values, value => dot.IsLive && value.Dot == dot.Dot) is >= 0 and int at
             ? dot with { Paged = values[at].Open(readRow) }
             : dot);
-        return attached.Dots.Count(static dot => dot.Paged is not null) == values.Length
+        return attached.Values.Count(static dot => dot.Paged is not null) == values.Length
             ? RecordState.From(attached)
             : throw new RecordFormatException("a paged value has no dot");
     }

@@ -35,7 +35,7 @@ internal static class ValueLoader
                 return 0;
             }
 
-            snapshots = entry.Value.Cell!.Dots.Where(static dot => dot.Paged is not null)
+            snapshots = entry.Value.Cell!.Values.Where(static dot => dot.Paged is not null)
                 .ToDictionary(static dot => (dot.Paged!, dot.Paged!.Version), static dot => dot with { Paged = dot.Paged!.Snapshot() });
         }
 
@@ -71,7 +71,7 @@ internal static class ValueLoader
                 return 0;
             }
 
-            indexes = [.. Enumerable.Range(missed.First, missed.Count).Where(value.IsMissing).Take(pagesMax)];
+            indexes = [.. Enumerable.Range(missed.First, missed.Count).Where(index => value.IsMissing(index)).Take(pagesMax)];
             saved = value.SavedVersion;
         }
 
@@ -102,7 +102,7 @@ internal static class ValueLoader
     }
 
     /// <summary>A value that was renamed is guarded by the lock of its new key.</summary>
-    private static bool Holds(KeyEntry entry, PagedValue value) => entry is { IsDropped: false, Value.Cell: { } cell } && cell.Dots.Any(dot => dot.Paged == value);
+    private static bool Holds(KeyEntry entry, PagedValue value) => entry is { IsDropped: false, Value.Cell: { } cell } && cell.Values.Any(dot => dot.Paged == value);
 }
 
 /// <summary>Consecutive pages of a key's value that are needed; without <paramref name="Value"/>, all of it in one piece.</summary>
@@ -111,18 +111,4 @@ internal readonly record struct ColdValue(KeyEntry Entry, PagedValue? Value = nu
     /// <summary>The pages of a range of bytes.</summary>
     public static ColdValue Of(KeyEntry entry, PagedValue value, int from, int to) =>
         new(entry, value, from / Limits.ValuePageBytes, StoredValue.PagesFor(to) - (from / Limits.ValuePageBytes));
-
-    /// <summary>Whether one of the pages of a range of bytes would have to be read from the store.</summary>
-    public static bool IsMissing(PagedValue value, int from, int to)
-    {
-        for (int index = from / Limits.ValuePageBytes; from < to && index < StoredValue.PagesFor(to); index++)
-        {
-            if (value.IsMissing(index))
-            {
-                return true;
-            }
-        }
-
-        return false;
-    }
 }

@@ -9,7 +9,7 @@ internal static class ValueMove
 {
     /// <summary>Whether all that a key shows is one payload that can be stored in pages.</summary>
     public static bool CanMove(KeyspaceData data, KeyEntry source) =>
-        source is { Value: { HasCounter: false, IsHiding: false }, Elements: not { IsVisible: true } } && data.Types.Single?.Kind is { Copy: null } &&
+        source is { Value: { HasCounter: false, IsHiding: false, HasEdits: false }, Elements: not { IsVisible: true } } && data.Types.Single?.Kind is { Copy: null } &&
         source.Value.TryGetLive(source.Value.Dot, out CellDot value) && data.ValuePages.CanPage(value);
 
     /// <summary>Replaces the content of one key by the value and expiry time of another in the same space, which is left empty.

@@ -43,12 +43,19 @@ internal sealed class ValuePageRows(KeyTypeCatalog types, ObjectIds ids, Action 
         return new PagedValue(id, length: 0, digest: null, index => Read(space, home, id, index)) { Home = home };
     }
 
+    /// <summary>Copies a value of a key into new pages.</summary>
+    public PagedValue Copy(KeyEntry entry, in CellDot value)
+    {
+        (int space, ulong home, ulong id) = (StoredName.SpaceOf(entry.Name), entry.Hash, ids.Next(entry.Partition));
+        var paged = PagedValue.Of(value, id, index => Read(space, home, id, index));
+        paged.Home = home;
+        return paged;
+    }
+
     /// <summary>The key's value with one of its dots copied into pages.</summary>
     public RecordState Split(KeyEntry entry, in CellDot value)
     {
-        (int space, ulong home, ulong id, Dot split) = (StoredName.SpaceOf(entry.Name), entry.Hash, ids.Next(entry.Partition), value.Dot);
-        var paged = PagedValue.Of(value, id, index => Read(space, home, id, index));
-        paged.Home = home;
+        (PagedValue paged, Dot split) = (Copy(entry, value), value.Dot);
         return RecordState.From(entry.Value.WithDots(dot => dot.Dot == split ? Stub(dot) with { Paged = paged } : dot));
     }
 
@@ -58,7 +65,7 @@ internal sealed class ValuePageRows(KeyTypeCatalog types, ObjectIds ids, Action 
         entry.StoredValues is not null || entry.Incoming is not null || HasLargePayload(entry.Value) ? WriteChanges(entry, batch, row) : null;
 
     private static bool HasLargePayload(in RecordState state) =>
-        state.Cell?.Dots.Any(static dot => dot.Paged is not null || dot.Length > KeyRows.InlineValueBytesMax) ??
+        state.Cell?.Values.Any(static dot => dot.Paged is not null || dot.Length > KeyRows.InlineValueBytesMax) ??
             state.Length > KeyRows.InlineValueBytesMax;
 
     private static CellDot Stub(in CellDot dot) => dot with { Payload = default, Patched = null, Paged = null };

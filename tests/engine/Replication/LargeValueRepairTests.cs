@@ -80,7 +80,7 @@ public sealed class LargeValueRepairTests : IAsyncDisposable
     }
 
     [TestMethod]
-    public async Task ConcurrentValues_BothArrive_AndAChangeKeepsOne()
+    public async Task ConcurrentValues_BothArrive_AndAFoldKeepsOne()
     {
         await WriteAsync(A, Large);
         B.Advance(5);
@@ -94,6 +94,9 @@ public sealed class LargeValueRepairTests : IAsyncDisposable
         AssertSmall(() => A.Run("SETBIT k 0 1"));
         await FollowAsync(B, A);
         await FollowAsync(_sites.C, A);
+        B.Cluster.StableThrough = static (_, now) => now;
+        B.Run("STRLEN k");
+        await B.Keyspace.TickAsync();
 
         await UnloadAsync();
         _sites.AssertSame();
@@ -105,7 +108,7 @@ public sealed class LargeValueRepairTests : IAsyncDisposable
     [TestMethod]
     [DataRow("APPEND k tail")]
     [DataRow("SETRANGE k 3000000 patch")]
-    public async Task TextOfAnotherNode_IsRewrittenInParts(string change)
+    public async Task TextOfAnotherNode_IsChangedWithoutLoadingIt(string change)
     {
         await WriteAsync(A, Large, "EXPIRE k 1000", follower: B);
         _sites.PullAll();
@@ -137,6 +140,8 @@ public sealed class LargeValueRepairTests : IAsyncDisposable
     {
         await WriteAsync(A, Large);
 
+        // So that SETRANGE makes a long value at once, and no edit.
+        A.Cluster.IsAlone = true;
         Assert.Throws<StorageException>(() =>
         {
             foreach (byte[] chunk in Read(B, A))

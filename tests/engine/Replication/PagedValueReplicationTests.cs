@@ -17,14 +17,14 @@ public sealed class PagedValueReplicationTests : IAsyncDisposable
     public ValueTask DisposeAsync() => _sites.DisposeAsync();
 
     [TestMethod]
-    [DataRow("DEL k", 0, false)]
-    [DataRow("DEL k", 0, true)]
-    [DataRow("SET k short", 0, false)]
-    [DataRow("SET k short", 0, true)]
-    [DataRow("EXPIRE k 100", 0, false)]
-    [DataRow("SETRANGE k 400000 x", 1, false)]
-    [DataRow("SETBIT k 9000000 1", 0, false)]
-    public async Task WriteOfAPeer_ReadsOnlyThePagesItChanges(string line, int pages, bool isRepaired)
+    [DataRow("DEL k", false)]
+    [DataRow("DEL k", true)]
+    [DataRow("SET k short", false)]
+    [DataRow("SET k short", true)]
+    [DataRow("EXPIRE k 100", false)]
+    [DataRow("SETRANGE k 400000 x", false)]
+    [DataRow("SETBIT k 9000000 1", false)]
+    public async Task WriteOfAPeer_ReadsNoPage(string line, bool isRepaired)
     {
         _sites.A.Run($"SET k {Large}");
         await ConvergeAsync(isRepaired: false);
@@ -42,7 +42,7 @@ public sealed class PagedValueReplicationTests : IAsyncDisposable
         }
 
         // A comparison also lists the head row.
-        Assert.IsInRange(pages, pages + (isRepaired ? 2 : 0), store.RowsRead - before);
+        Assert.IsInRange(0, isRepaired ? 2 : 0, store.RowsRead - before);
         await ConvergeAsync(isRepaired);
         _sites.AssertAll(_sites.A.Run("GET k"), "GET k");
     }
@@ -55,7 +55,7 @@ public sealed class PagedValueReplicationTests : IAsyncDisposable
     [DataRow("HSET k f v", "APPEND k x", 1, true)]
     [DataRow("HINCRBY k f 1", "SETRANGE k 400000 x", 0, false)]
     [DataRow("HINCRBY k f 1", "SETBIT k 7 1", 1, true)]
-    public async Task Patch_OverAConcurrentCollection_DoesNotLoadTheString(string collection, string patch, int site, bool isRepaired)
+    public async Task Edit_OverAConcurrentCollection_DoesNotLoadTheString(string collection, string patch, int site, bool isRepaired)
     {
         await using var sites = new Sites(2, new RunnerSettings(MemoryMax: 2 << 20));
         KeyspaceRunner writer = sites.All[site];
@@ -68,8 +68,7 @@ public sealed class PagedValueReplicationTests : IAsyncDisposable
 
         Assert.StartsWith(":", writer.Run(patch));
 
-        // Text that another node wrote is copied first.
-        Assert.IsTrue((site == 1 && patch[0] == 'A') || ((SortedStore)writer.Store).RowsRead - before < 4);
+        Assert.IsLessThan(4, ((SortedStore)writer.Store).RowsRead - before);
         string patched = writer.Run("GET k");
         Assert.IsGreaterThan(Large.Length, patched.Length);
         await writer.CrashAsync();
@@ -85,7 +84,7 @@ public sealed class PagedValueReplicationTests : IAsyncDisposable
     [TestMethod]
     [DataRow(false)]
     [DataRow(true)]
-    public async Task ConcurrentPatches_AreAllKept(bool isRepaired)
+    public async Task ConcurrentEdits_AreAllKept(bool isRepaired)
     {
         _sites.A.Run("SETBIT k 4000000 1");
         await ConvergeAsync(isRepaired);

@@ -62,7 +62,7 @@ public sealed class LargeStringTests : IDisposable
         SimulatedNode owner = _timed.CoordinatorOf(_key, _client.Node);
         Cluster.Run(owner, "SET", _key, "small");
         Cluster.Run(owner, "SETRANGE", _key, $"{Limits.LargeKeyBytes}", "end");
-        Cluster.Run(500);
+        WaitForFold();
         (int longest, int pieces) = (0, 0);
         Cluster.Network.Holds = (_, _, message) =>
         {
@@ -92,7 +92,7 @@ public sealed class LargeStringTests : IDisposable
         Cluster.Nodes.ForEach(static node => node.Keyspace.MemoryMax = 2 * Limits.LargeKeyBytes);
         Cluster.Run(owner, "SET", _key, "small");
         Cluster.Run(owner, "SETRANGE", _key, $"{Limits.LargeKeyBytes}", "end");
-        Cluster.Run(500);
+        WaitForFold();
         int longest = 0;
         Cluster.Network.Holds = (_, _, message) => (longest = Math.Max(longest, message.Length)) < 0;
         string[] script = ["EVAL", "return redis.call('GETRANGE', ARGV[1], -3, -1)", "0", _key];
@@ -127,6 +127,16 @@ public sealed class LargeStringTests : IDisposable
 
         Assert.IsLessThan(Length / 10, Cluster.Network.Traffic.Bytes(static _ => true));
         Assert.AreEqual("small end", Run($"GETRANGE {destination} 0 4; GETRANGE {destination} -3 -1"));
+    }
+
+    /// <summary>Until then the string is a short base and an edit.</summary>
+    private void WaitForFold()
+    {
+        byte[] name = Encoding.Latin1.GetBytes(_key);
+        bool isFolded(KeyspaceData data) =>
+            data.ShardOf(name).Table.Find(data.HashOf(name), name)?.Value.Cell is { Folded: not null, PendingEdits: 0 };
+        IEnumerable<SimulatedNode> owners = Cluster.Nodes.Where(node => MovingCluster.Holds(node, _key));
+        Assert.IsTrue(Cluster.RunUntil(() => owners.All(node => isFolded(node.Keyspace.Data)), 20_000));
     }
 
     private string Run(string call)

@@ -12,6 +12,11 @@ internal static class MergeTable
             write.StartsWith("SET ", StringComparison.Ordinal) && write.Contains(" XX", StringComparison.Ordinal)
                 ? [.. pair.Setup, write]
                 : null),
+        new("`SET XX` and a later edit of a counter", NeedsTwoCoordinators: true, static pair =>
+            pair.Setup is ["INCRBY k 55", ..] && pair.First.Contains(" XX KEEPTTL", StringComparison.Ordinal) &&
+            pair.Second.StartsWith("APPEND", StringComparison.Ordinal)
+                ? [.. pair.Setup, pair.Second]
+                : null),
         new("A delete and a write to a key with a TTL", NeedsTwoCoordinators: false, static pair =>
             pair.Setup is [_, string expiry] && Beside(pair, "DEL k", "GETDEL k") is { } write && IsAddition(write)
                 ? [write, expiry]

@@ -239,7 +239,7 @@ public sealed class LargeRenameTests
     }
 
     [TestMethod]
-    public void ConcurrentAppends_ToALargeString_AreNotMixed()
+    public void ConcurrentAppends_ToALargeString_AreBothKept()
     {
         using ScenarioCluster cluster = Cluster();
         cluster.Run(cluster.A, $"SET log {new string('x', 3 * Limits.ValuePartBytes)}");
@@ -250,7 +250,7 @@ public sealed class LargeRenameTests
         cluster.Meet();
         cluster.Agree();
 
-        cluster.Expect("GETRANGE log -5 -1", "xxbbb");
+        cluster.Expect("GETRANGE log -5 -1", "aabbb");
         cluster.Check();
     }
 

@@ -41,6 +41,8 @@ internal sealed class ScenarioCluster : IDisposable
 
     public SimulatedNetwork Network => _cluster.Network;
 
+    public bool HasEqualDigests => _cluster.HasEqualDigests();
+
     /// <summary>Runs commands one after the other, some milliseconds apart. <c>3*INCR k</c> runs three times.</summary>
     public void Run(SimulatedNode node, params string[] commands)
     {

@@ -20,18 +20,19 @@ public sealed class ScenarioTests
             Before = ["SETBIT k 9000 1"], A = ["SETBIT k 0 1"], B = ["SETBIT k 1 1", "SETBIT k 80000 1"],
             C = ["BITFIELD k SET u1 7 1"], After = [("BITCOUNT k", "5"), ("BITFIELD_RO k GET u8 0", "193")],
         },
-        new("of a block of a long bitmap the later overwrite stays")
+        new("of a bit field the later overwrite stays")
         {
             Before = ["SETBIT k 9000 1"], A = ["BITFIELD k SET u8 0 5", "SETBIT k 9000 0"], B = ["BITFIELD k SET u8 0 2"],
-            C = ["SETBIT k 9001 1"], After = [("BITFIELD_RO k GET u8 0 GET u8 9000", "2 0")],
+            C = ["SETBIT k 9001 1"], After = [("BITFIELD_RO k GET u8 0 GET u8 9000", "2 64")],
         },
-        new("long texts are not mixed")
+        new("appends follow each other")
         {
-            Before = ["SETRANGE k 2000 x"], A = ["200*APPEND k a"], B = ["2*APPEND k b"], After = [("GETRANGE k 2000 -1", "xbb")],
+            Before = ["SETRANGE k 2000 x"], A = ["200*APPEND k a"], B = ["2*APPEND k b"],
+            After = [("GETRANGE k 2198 -1", "aaabb")],
         },
-        new("a delete takes along what was changed in a long string")
+        new("a deleted long string keeps only the concurrent changes")
         {
-            Before = ["SETRANGE k 2000 x"], A = ["APPEND k a"], B = ["DEL k"], C = ["SETBIT k 0 1"], After = [("EXISTS k", "0")],
+            Before = ["SETRANGE k 2000 x"], A = ["APPEND k a"], B = ["DEL k"], C = ["SETBIT k 6 1"], After = [("GET k", "c")],
         },
         new("increments add up")
         {
@@ -140,9 +141,9 @@ public sealed class ScenarioTests
             B = ["PFADD h b1 x", "PFADD h b2"], C = ["PFADD g c1 c2", "PFMERGE h g"],
             After = [("GET h", "*"), ("PFCOUNT h", "7")],
         },
-        new("a deleted long sketch takes along what was added meanwhile")
+        new("a deleted long sketch counts only what was added meanwhile")
         {
-            Before = ["PFADD h x", "PFDEBUG TODENSE h"], A = ["DEL h"], B = ["PFADD h y"], After = [("EXISTS h", "0")],
+            Before = ["PFADD h x", "PFDEBUG TODENSE h"], A = ["DEL h"], B = ["PFADD h y"], After = [("PFCOUNT h", "1")],
         },
         new("sketches that became long on both sides")
         {

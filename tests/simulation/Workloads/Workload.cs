@@ -247,11 +247,13 @@ internal sealed class Workload(Random random, Oracle oracle, Action<string> trac
             "XTRIM K MAXLEN 2 DELREF", "DEL K"),
     ];
 
-    /// <summary>Strings that are long enough to be patched.</summary>
+    /// <summary>Strings of any length that are changed in parts.</summary>
     /// <param name="compares">Whether nodes compare what they have: only that removes all that is past its deadline.</param>
     public static IReadOnlyList<Family> Patched(bool compares) =>
     [
         new BitmapFamily(),
+        new AppendFamily("journal", padding: 0),
+        new AppendFamily("archive", padding: 3000),
         new MixedFamily("page", "SETRANGE K T U", "APPEND K U", "APPEND K U", "SETBIT K T 1", "SETBIT K T 0"),
         new MixedFamily(
             "flag", "SETBIT K 9000 1", "SETBIT K 20000 0", "SETBIT K T 1", "BITFIELD K INCRBY u16 T U SET u8 9000 U",
