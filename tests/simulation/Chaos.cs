@@ -11,6 +11,7 @@ internal sealed class Chaos(SimulatedCluster cluster, Random random, bool losesD
     /// differ by less than the ten seconds that nodes accept of each other's stamps.</summary>
     private const long JumpsMilliseconds = 3000;
 
+    private const int HourMilliseconds = 3_600_000;
     private const int NodesMax = 6;
 
     private readonly Dictionary<SimulatedNode, long> _upAt = [];
@@ -19,6 +20,9 @@ internal sealed class Chaos(SimulatedCluster cluster, Random random, bool losesD
 
     /// <inheritdoc cref="SimulationOptions.FailsCheckpoints"/>
     public bool FailsCheckpoints { get; init; }
+
+    /// <inheritdoc cref="SimulationOptions.HasLongPartitions"/>
+    public bool HasLongPartitions { get; init; }
 
     /// <summary>A node that takes commands, or null.</summary>
     public SimulatedNode? ChooseClient()
@@ -77,6 +81,12 @@ internal sealed class Chaos(SimulatedCluster cluster, Random random, bool losesD
             case < 152:
                 cluster.Trace($"{node} becomes slow");
                 cluster.Network.Slow(node.Number, random.Next(50, 400));
+                break;
+            case < 180 when HasLongPartitions:
+                cluster.Trace($"cut {node} off");
+                CutAll((a, b) => a == node || b == node);
+                cluster.Jump(random.Next(HourMilliseconds, 60 * HourMilliseconds));
+                cluster.Trace("hours or days have passed");
                 break;
             case < 300 when FailsCheckpoints && node.IsUp:
                 node.Store.FailsCommits = !node.Store.FailsCommits;

@@ -8,7 +8,8 @@ internal sealed class SimulatedCluster : IDisposable
 {
     public const long StartMilliseconds = 1_735_689_600_000;
 
-    private const int StepMilliseconds = 10;
+    public const int StepMilliseconds = 10;
+
     private const int DriftMax = 5;
 
     /// <summary>Chance in percent, at every step, that a node tells another what that does not know of the

@@ -42,7 +42,11 @@ internal sealed class Simulation : IDisposable
             (network.DelayMax, network.Loss) = (options.DelayMax, 0);
         }
 
-        _chaos = new Chaos(_cluster, _random, options.LosesDisks, options.StartsAlone) { FailsCheckpoints = options.FailsCheckpoints };
+        _chaos = new Chaos(_cluster, _random, options.LosesDisks, options.StartsAlone)
+        {
+            FailsCheckpoints = options.FailsCheckpoints,
+            HasLongPartitions = options.HasLongPartitions,
+        };
         _workload = new Workload(_random, _oracle, _cluster.Trace, flushes: (_random.Next(4) == 0 && !options.IsNarrow) || options.HasFlushes)
         {
             Families = options.HasScripts ? Workload.Scripted(compares: !options.HasOnlyStreams)
@@ -74,7 +78,7 @@ internal sealed class Simulation : IDisposable
     /// <returns>Null, or what is wrong.</returns>
     public string? Run()
     {
-        for (long step = 0, end = _cluster.Now + _options.ChaosMilliseconds; _cluster.Now < end; step++)
+        for (long step = 0; step * SimulatedCluster.StepMilliseconds < _options.ChaosMilliseconds; step++)
         {
             if (_options.HasChaos && step % _options.StepsPerFault == 0)
             {

@@ -88,6 +88,9 @@ internal sealed record SimulationOptions
     /// <summary>Whether stores refuse all writes for a while, as on a full disk.</summary>
     public bool FailsCheckpoints { get; init; }
 
+    /// <summary>Whether all clocks jump ahead by hours or days while nodes are cut off.</summary>
+    public bool HasLongPartitions { get; init; }
+
     /// <summary>Whether most crashes interrupt a checkpoint.</summary>
     public bool InterruptsCheckpoints { get; init; }
 

@@ -51,6 +51,12 @@ public sealed class SimulationTests
         ["stored-deletes"] = static seed => (seed % 2 == 0 ? SimulationOptions.WithNewcomers(seed) : SimulationOptions.From(seed)) with { PendingDeleteBytesMax = 0 },
         ["stored-expiry"] = static seed =>
             SimulationOptions.From(seed) with { Families = Workload.Expiring, StoresEveryTombstone = true, IsCold = true, PromotesCollections = true, CheckpointMilliseconds = 100 },
+        ["days"] = static seed => SimulationOptions.From(seed) with
+        {
+            Families = Workload.Lasting,
+            HasLongPartitions = true,
+            StoresEveryTombstone = seed % 4 == 0,
+        },
         ["stored-tombstones"] = static seed => SimulationOptions.From(seed) with
         {
             StoresEveryTombstone = true,
@@ -147,6 +153,9 @@ public sealed class SimulationTests
     [TestMethod]
     public void ExpiredContentOnDisk_ManySeeds_Converge() =>
         RunMany(Seeds.Parse(Environment.GetEnvironmentVariable(SeedsVariable) ?? TestSize.Of("2", whenLong: "100")), "stored-expiry");
+
+    [TestMethod]
+    public void PartitionsOfDays_ManySeeds_KeepRenewedKeysAndTheirTtls() => RunMany((1, UsualSeeds), "days");
 
     /// <summary>In seed 52, repair brings a delete while others are on disk.</summary>
     [TestMethod]

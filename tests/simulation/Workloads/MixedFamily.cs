@@ -4,7 +4,8 @@ namespace Marekvs.Simulation.Tests.Workloads;
 /// </summary>
 /// <param name="name">Of the keys.</param>
 /// <param name="commands">Write <c>K</c> for a key, <c>L</c> for another, <c>U</c> for a unique text, <c>T</c> for some
-/// milliseconds, <c>LOCK</c> and <c>UNLOCK</c> for scripts. Commands that are separated by semicolons form a transaction.</param>
+/// milliseconds, <c>D</c> for up to four days in seconds, <c>LOCK</c> and <c>UNLOCK</c> for scripts.
+/// Commands that are separated by semicolons form a transaction.</param>
 internal sealed class MixedFamily(string name, params string[] commands) : Family(name)
 {
     public override void Step(Client client, string key)
@@ -17,6 +18,7 @@ internal sealed class MixedFamily(string name, params string[] commands) : Famil
             "L" => other,
             "U" => client.Unique,
             "T" => time,
+            "D" => $"{client.Random.Next(3600, 4 * 86_400)}",
             "LOCK" => Scripts.Lock,
             "UNLOCK" => Scripts.Unlock,
             _ => word,

@@ -201,6 +201,17 @@ internal sealed class Workload(Random random, Oracle oracle, Action<string> trac
         new MixedFamily("hits", "INCR K", "INCR K", "PEXPIRE K T", "PEXPIRE K T", "DEL K", "SADD K U"),
     ];
 
+    /// <summary>Keys and fields with TTLs of up to some days, and keys without any.</summary>
+    public static IReadOnlyList<Family> Lasting() =>
+    [
+        new SessionFamily(),
+        new MixedFamily("login", "SET K U EX D", "SET K U NX EX D", "SET K U XX KEEPTTL", "GETEX K EX D", "APPEND K U", "DEL K"),
+        new MixedFamily("limit", "INCR K; EXPIRE K D NX", "INCR K", "EXPIRE K D", "DEL K"),
+        new MixedFamily("cart", "HSETEX K EX D FIELDS 1 a U", "HINCRBY K b 1", "HEXPIRE K D FIELDS 2 a b", "HDEL K a", "EXPIRE K D"),
+        new MixedFamily("seen", "SADD K U", "SPOP K", "EXPIRE K D", "PERSIST K", "RENAME K L", "RPUSH K U", "DEL K"),
+        .. Remembered(),
+    ];
+
     /// <summary>Collections that are renamed within their partition.</summary>
     public static IReadOnlyList<Family> Renames() =>
     [
