@@ -64,6 +64,24 @@ public sealed class JsonCreationTests
         After = [("JSON.GET cart", """{"items":[1],"total":1}""")],
     }.Play(delivery);
 
+    [TestMethod]
+    [DataRow(Delivery.Stream)]
+    [DataRow(Delivery.Exchange)]
+    public void EqualCreation_AfterExpiry_BringsNothingBack(Delivery delivery)
+    {
+        using var cluster = new ScenarioCluster(delivery);
+        cluster.Run(cluster.A, [.. Fill("cart", "$", 1), "EXPIRE cart 5"]);
+        cluster.Agree();
+        cluster.Part();
+        cluster.Run(cluster.C, Fill("cart", "$", 2)[1..]);
+        cluster.Wait(6000);
+        cluster.Run(cluster.A, Fill("cart", "$", 4));
+        cluster.Run(cluster.B, Fill("cart", "$", 8));
+        cluster.Meet();
+        cluster.Agree();
+        cluster.Expect("JSON.GET cart", """{"items":[4,8],"total":12}""");
+    }
+
     private static string[] Fill(string key, string path, int price) =>
     [
         $"JSON.SET {key} {path} {Cart} NX",

@@ -137,6 +137,24 @@ public sealed class SeriesCounterTests
         }
     }
 
+    [TestMethod]
+    [DataRow(Delivery.Stream)]
+    [DataRow(Delivery.Exchange)]
+    public void Increments_AfterExpiry_CountFromZero(Delivery delivery)
+    {
+        using var cluster = new ScenarioCluster(delivery);
+        cluster.Run(cluster.A, "TS.ADD k 1 100", "TS.INCRBY k 1 TIMESTAMP 2", "EXPIRE k 5");
+        cluster.Agree();
+        cluster.Part();
+        cluster.Run(cluster.B, "TS.INCRBY k 2 TIMESTAMP 3");
+        cluster.Wait(6000);
+        cluster.Run(cluster.A, "TS.INCRBY k 4 TIMESTAMP 4");
+        cluster.Run(cluster.B, "TS.INCRBY k 8 TIMESTAMP 5");
+        cluster.Meet();
+        cluster.Agree();
+        cluster.Expect("TS.RANGE k - +", "4 4 5 12");
+    }
+
     private static void Seal(ScenarioCluster cluster, string[] keys)
     {
         for (int round = 0; round < 3; round++)
