@@ -505,16 +505,10 @@ public sealed partial class Cell
     /// <param name="stableThrough">Everything up to here is applied on every active replica.</param>
     /// <param name="isActive">Whether an origin writes among the active replicas; null when all do. The reset slot of
     /// one that was cut off stays until it is back: it may still be adding to what was reset.</param>
-    public void Prune(Func<Dot, bool> isCovered, Stamp stableThrough, Func<Origin, bool>? isActive = null) =>
-        Prune(isCovered, stableThrough, isActive, absentKnowThrough: Stamp.Zero);
-
-    /// <summary>The same while replicas may be absent: resets and final removals of what they can know stay.</summary>
-    /// <param name="isCovered">Whether the local applied vector covers a dot.</param>
-    /// <param name="stableThrough">Everything up to here is applied on every active replica.</param>
-    /// <param name="isActive">Whether an origin writes among the active replicas; null when all do.</param>
-    /// <param name="absentKnowThrough">Absent replicas know no later write; zero if there are none.</param>
+    /// <param name="absentKnowThrough">Absent replicas know no later write; zero if there are none. Resets and final
+    /// removals of what they can know stay.</param>
     public void Prune(
-        Func<Dot, bool> isCovered, Stamp stableThrough, Func<Origin, bool>? isActive, Stamp absentKnowThrough)
+        Func<Dot, bool> isCovered, Stamp stableThrough, Func<Origin, bool>? isActive = null, Stamp absentKnowThrough = default)
     {
         ArgumentNullException.ThrowIfNull(isCovered);
         KillFinal(stableThrough, absentKnowThrough);
