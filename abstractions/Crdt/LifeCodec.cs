@@ -79,10 +79,6 @@ internal static class LifeCodec
     {
         cell.HiddenThrough = StampOf(reader.ReadVarint());
         Stamp previousEnd = cell.PreviousEnd = StampOf(reader.ReadVarint());
-        if (previousEnd != cell.PreviousEnd)
-        {
-            throw Damaged();
-        }
 
         foreach (ref CellDeadline entry in CollectionsMarshal.AsSpan(cell.DeadlineList))
         {
@@ -105,6 +101,11 @@ internal static class LifeCodec
                     ? slot with { EarlierSince = since, Earlier = CounterSum.Read(ref reader) }
                     : throw Damaged();
             }
+        }
+
+        if (previousEnd != cell.PreviousEnd)
+        {
+            throw Damaged();
         }
     }
 
