@@ -51,7 +51,8 @@ internal sealed class GossipCluster : ICluster, IMessageRelay, ICommandRouter, I
             ? settings.Identity with { Founder = settings.Identity.Founder ?? IdentityOptions.NoFounder }
             : settings.Identity;
         _identity = new ClusterIdentity(
-            file.Load(settings.ClusterName, context.Replica.Start == ReplicaStart.New), identity, file.TrySave, context.Logger);
+            file.Load(settings.ClusterName, context.Replica.Start == ReplicaStart.New),
+            identity, file.TrySave, context.Logger);
         _replication = new ReplicationDriver(context, settings, _identity, secrets.Mesh) { OnCaughtUp = Advance };
         _membership = new MembershipDriver(context, settings, _identity, secrets, () => _replication.Keeps) { OnRound = Advance };
         _membership.TellPorts(mesh: _replication.Port);
@@ -154,7 +155,8 @@ internal sealed class GossipCluster : ICluster, IMessageRelay, ICommandRouter, I
 
     public async Task<string?> RemoveAsync(string node, bool force, CancellationToken cancellation) =>
         Refusal ?? _membership.Remove(
-            node, force ? 0 : await _replication.CountPartitionsAtRiskAsync().WaitAsync(cancellation), _replication.Absent.Keys);
+            node, force ? 0 : await _replication.CountPartitionsAtRiskAsync().WaitAsync(cancellation),
+            _replication.Absent.Keys);
 
     public async Task<string?> StartRepairAsync(CancellationToken cancellation)
     {

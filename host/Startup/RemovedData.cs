@@ -5,9 +5,11 @@ using Marekvs.Abstractions.Storage;
 
 namespace Marekvs.Host.Startup;
 
-/// <summary>Sets the data of a node aside once it has been removed from its cluster, so that it returns empty.</summary>
+/// <summary>Sets the data of a node aside once it has been removed from its cluster, so that it
+/// returns empty.</summary>
 /// <remarks>The data directory may be a mount point, and may hold the user's files. So the node's own entries move into
-/// a subdirectory. The marker goes last, and a start that is interrupted continues into the same subdirectory.</remarks>
+/// a subdirectory. The marker goes last, and a start that is interrupted continues into the same
+/// subdirectory.</remarks>
 internal static class RemovedData
 {
     private static readonly string[] Entries =
@@ -29,7 +31,8 @@ internal static class RemovedData
             return null;
         }
 
-        string name = string.Create(CultureInfo.InvariantCulture, $"removed-{File.GetLastWriteTimeUtc(marker):yyyyMMdd-HHmmss}");
+        string name = string.Create(
+            CultureInfo.InvariantCulture, $"removed-{File.GetLastWriteTimeUtc(marker):yyyyMMdd-HHmmss}");
         string aside = Path.Combine(data, name);
         DataLayout.Create(aside);
         IEnumerable<string> dumps = Path.GetRelativePath(data, dump) == Path.GetFileName(dump) ? [dump] : [];

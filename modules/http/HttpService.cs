@@ -31,8 +31,8 @@ public sealed class HttpService : INetworkService, IStoreObserver, IBackgroundJo
         var names = new HostNames(settings.Read<IReadOnlyList<string>>(HttpAccess.NamesSetting), () => machineNames.Value.Append(cluster.View.Self.Host));
         var endpoints = new NodeEndpoints(
             node, drain, statistics, cluster, _metrics, new StatusDocument(settings, node, drain, statistics, cluster, extensions, errors),
-            new ConsoleEndpoints(_history, clients), new HttpAccess(access, settings, names, logs.CreateLogger("Marekvs")),
-            maintenance);
+            new ConsoleEndpoints(_history, clients),
+            new HttpAccess(access, settings, names, logs.CreateLogger("Marekvs")), maintenance);
         _server = new HttpServer(settings, ports, tls, endpoints.HandleAsync, logs);
     }
 

@@ -35,7 +35,8 @@ internal sealed class NodeEndpoints(
             : console.AnswerAsync(context),
         ("/" or "/metrics" or "/status" or "/alive" or "/ready" or "/drain" or "/remove", _) =>
             WriteAsync(context, 405, "method not allowed\n"),
-        _ => WriteAsync(context, 404, "not found; there are /, /metrics, /status, /alive, /ready, /drain and /remove\n"),
+        _ => WriteAsync(
+            context, 404, "not found; there are /, /metrics, /status, /alive, /ready, /drain and /remove\n"),
     };
 
     /// <summary>What is out of reach here is so at the neighbours too: sending clients there would help nobody.</summary>

@@ -113,7 +113,8 @@ public sealed class RealNodesTests
         Assert.IsNull((await distrusting.AskAsync(1, pod, CancellationToken.None)).Report);
 
         using var trusting = new NodeClient(NodeClient.Sockets(TlsSecret(authority)), world.Time);
-        Exception refusal = await Assert.ThrowsAsync<HttpRequestException>(() => trusting.PostAsync(pod, "/drain", [.. "wrong"u8], CancellationToken.None));
+        Exception refusal = await Assert.ThrowsAsync<HttpRequestException>(
+            () => trusting.PostAsync(pod, "/drain", [.. "wrong"u8], CancellationToken.None));
         Assert.Contains("wrong user or password", refusal.Message);
     }
 

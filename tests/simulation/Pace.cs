@@ -94,7 +94,9 @@ internal sealed class Pace(Random random, double widest = 10)
 
     /// <summary>If healthy peers timed out between two heartbeats, no write would ever count as applied everywhere.</summary>
     private static ReplicationOptions WithBeatsInTime(ReplicationOptions options) =>
-        options.IdleBeatMilliseconds < options.AbsentAfterMilliseconds ? options : options with { IdleBeatMilliseconds = options.AbsentAfterMilliseconds / 2 };
+        options.IdleBeatMilliseconds < options.AbsentAfterMilliseconds
+            ? options
+            : options with { IdleBeatMilliseconds = options.AbsentAfterMilliseconds / 2 };
 
     /// <summary>As likely smaller as larger.</summary>
     private double Draw() => Math.Pow(widest, (2 * random.NextDouble()) - 1);

@@ -236,7 +236,7 @@ internal sealed record SimulationOptions
                 BatchBytes = random.Next(2) == 0 ? 300 : 256 * 1024,
                 WindowBytes = random.Next(3) == 0 ? 2000 : 4 * 1024 * 1024,
                 ChunkBytes = random.Next(2) == 0 ? 100 : 128 * 1024,
-                AbsentAfterMilliseconds = random.Next(4) == 0 ? 1500 : 600_000,
+                AbsentAfterMilliseconds = random.Next(4) == 0 ? 1500 : 3000,
             },
         };
     }

@@ -120,7 +120,10 @@ internal sealed class MembershipProtocol
         [
             .. _map.Records.Where(r => r != Self).Select(r => r.Number).Union(_unmet).Union(Departed).Order(),
         ],
-        Left = [.. _map.Records.Where(r => r != Self && r.State == MemberState.Left).Select(r => r.Number).Union(_left)],
+        Left =
+        [
+            .. _map.Records.Where(r => r != Self && r.State == MemberState.Left).Select(r => r.Number).Union(_left),
+        ],
     };
 
     /// <summary>See <see cref="Admission.IsAdmitted"/>.</summary>

@@ -30,7 +30,8 @@ internal sealed class ViewBuilder(string clusterName, int replicas, RegionAgreem
             .. members.Where((m, i) => m.State is not (MemberState.Joining or MemberState.Left) && !map.Records[i].Gathers).Select(m => m.Region),
         ];
         if (_view is not null && scattered.SetEquals(_scattered) && unmet.SequenceEqual(_view.Unmet) && removed.Nodes.SequenceEqual(_view.Removed) &&
-            departed.SequenceEqual(_view.Departed) && members.Select(Timeless).SequenceEqual(_view.Members.Select(Timeless)))
+            departed.SequenceEqual(_view.Departed) &&
+            members.Select(Timeless).SequenceEqual(_view.Members.Select(Timeless)))
         {
             return _view = _view with { Members = members };
         }

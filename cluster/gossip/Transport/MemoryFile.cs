@@ -49,7 +49,8 @@ internal sealed class MemoryFile(string directory, ILogger logger)
     {
         if (memory.Generation == _written.Generation && memory.Region == _written.Region && memory.Peers.SequenceEqual(_written.Peers) &&
             memory.IsRemoved == _written.IsRemoved && memory.Removals.SequenceEqual(_written.Removals) &&
-            memory.Left.SequenceEqual(_written.Left) && _written.Members is { } members && memory.Members!.SequenceEqual(members))
+            memory.Left.SequenceEqual(_written.Left) &&
+            _written.Members is { } members && memory.Members!.SequenceEqual(members))
         {
             return;
         }

@@ -57,7 +57,8 @@ internal sealed record ClusterSnapshot(InfoFields Entry, IReadOnlyList<ClusterNo
     ];
 
     /// <summary>The most tombstones that one node retains for them.</summary>
-    public long RetainedTombstones => (long)(Serving.Max(node => node.Info!.Number("cluster_retained_tombstones")) ?? 0);
+    public long RetainedTombstones =>
+        (long)(Serving.Max(node => node.Info!.Number("cluster_retained_tombstones")) ?? 0);
 
     /// <summary>The Unix time of the last backup: 0 for never, null if no node reports it.</summary>
     public double? LastBackup => Answering.Max(node => node.Info!.Number("last_cluster_backup_time"));

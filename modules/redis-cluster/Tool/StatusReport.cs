@@ -83,8 +83,8 @@ internal sealed class StatusReport(ClusterSnapshot cluster, Finding[] findings)
         ["archiveStatus"] = Archive,
         ["archiveLagSeconds"] = ArchiveLag,
         ["retainedTombstones"] = cluster.RetainedTombstones,
-        ["absent"] = new JsonArray(
-            [.. cluster.Absent.Select(member => new JsonObject { ["node"] = member.Id, ["seconds"] = member.Seconds })]),
+        ["absent"] = new JsonArray([.. cluster.Absent.Select(
+            member => new JsonObject { ["node"] = member.Id, ["seconds"] = member.Seconds })]),
         ["nodes"] = new JsonArray([.. cluster.Nodes.Select(node => new JsonObject
         {
             ["node"] = node.Id,

@@ -355,7 +355,8 @@ internal sealed class CausalContext
         // Read first: the common vector may grow meanwhile.
         long through = _data.Unswept.IsStale(entry) ? 0 : ReapedThrough;
 
-        // A partition that was taken over from an absent member may lack its last writes. What they concern is retained.
+        // A partition that was taken over from an absent member may lack its last writes. What they
+        // concern is retained.
         bool isCurrent = Presence.IsWhole(entry.Partition)
             ? Applied.IsEven(entry.Partition, Origin, except: AbsentKnowThrough)
             : Presence.IsSeen(entry);

@@ -3,7 +3,8 @@ using Marekvs.Abstractions.Crdt;
 namespace Marekvs.Storage.Engine;
 
 /// <summary>What memory keeps of the <see cref="StoredTombstones"/> with one <see cref="TombstoneKey.Origin"/> in one
-/// partition: a Bloom filter of their keys, and bounds of their timestamps. It changes under the shard's lock.</summary>
+/// partition: a Bloom filter of their keys, and bounds of their timestamps. It changes under the shard's lock.
+/// </summary>
 internal sealed class TombstoneGroup(ushort partition, Origin origin)
 {
     private const int Words = 16;

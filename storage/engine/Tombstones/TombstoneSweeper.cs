@@ -166,7 +166,7 @@ internal sealed class TombstoneSweeper(
         return IsHidden(record, left);
     }
 
-    /// <summary>Moves what has to wait to the store, so that the table has room for tombstones that go at once.</summary>
+    /// <summary>Moves what has to wait to the store, so that the table has room for what goes at once.</summary>
     /// <returns>Whether the record stays in the table.</returns>
     private bool KeepsInMemory(Tombstone record, Cell cell)
     {

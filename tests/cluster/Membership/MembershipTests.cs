@@ -277,14 +277,17 @@ public sealed class MembershipTests
         {
             SimulatedNode[] old = [cluster.Node(1), cluster.Node(2)];
             Array.ForEach(old, cluster.Crash);
-            Array.ForEach(old, node => cluster.Start(node.Number, memory: PeerMemory.Parse(node.Protocol.Memory.Format())));
+            Array.ForEach(
+                old, node => cluster.Start(node.Number, memory: PeerMemory.Parse(node.Protocol.Memory.Format())));
             cluster.Run(20_000);
             ClusterView view = cluster.Node(1).Protocol.View;
-            Assert.AreEqual((hasLeft ? 0 : 3, hasLeft ? 3 : 0), (view.Unmet.SingleOrDefault(), view.Departed.SingleOrDefault()));
+            Assert.AreEqual(
+                (hasLeft ? 0 : 3, hasLeft ? 3 : 0), (view.Unmet.SingleOrDefault(), view.Departed.SingleOrDefault()));
         }
 
         Assert.IsNull(cluster.Node(1).Protocol.Remove("3", partitionsAtRisk: 0, cluster.Now));
-        cluster.RunUntil(() => cluster.Node(2).Protocol.View is { Unmet: [], Departed: [], Removed: [3] }, within: 5000);
+        cluster.RunUntil(
+            () => cluster.Node(2).Protocol.View is { Unmet: [], Departed: [], Removed: [3] }, within: 5000);
         Assert.AreEqual(1, cluster.Node(2).Protocol.Memory.Members!.Single());
     }
 

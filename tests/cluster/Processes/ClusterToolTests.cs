@@ -51,7 +51,8 @@ public sealed class ClusterToolTests
         await dead.RestartAsync();
         await cluster.WaitForMembersAsync(2);
         await cluster.WaitForServingAsync();
-        Assert.AreEqual(keys.Count(key => Find(kept, "GET", key) is null), keys.Count(key => Find(dead, "GET", key) is null));
+        Assert.AreEqual(
+            keys.Count(key => Find(kept, "GET", key) is null), keys.Count(key => Find(dead, "GET", key) is null));
         string aside = Directory.GetDirectories(cluster.DirectoryOf(dead), "removed-*").Single();
         Assert.IsNotEmpty(Directory.GetFiles(Path.Combine(aside, "journal")));
     }
@@ -60,12 +61,14 @@ public sealed class ClusterToolTests
     [Timeout(180_000)]
     public async Task NodeThatLeft_HasDataRetainedOverARestart_UntilItIsRemoved()
     {
-        using ProcessCluster cluster = await StartAsync(2, settings: new(FastGossip) { ["MAREKVS_REPLICAS"] = "1", ["MAREKVS_PARTIAL"] = "false" });
+        using ProcessCluster cluster = await StartAsync(
+            2, settings: new(FastGossip) { ["MAREKVS_REPLICAS"] = "1", ["MAREKVS_PARTIAL"] = "false" });
         (NodeProcess kept, NodeProcess left) = (cluster.Nodes[0], cluster.Nodes[1]);
         Ask(kept, "INCR", "old");
         await left.StopAsync();
         string file = Path.Combine(cluster.DirectoryOf(kept), "cluster-gossip", "absent.txt");
-        await Eventually.HoldsAsync("the absence is stored", () => File.Exists(file) && File.ReadAllText(file).Length > 0);
+        await Eventually.HoldsAsync(
+            "the absence is stored", () => File.Exists(file) && File.ReadAllText(file).Length > 0);
         Ask(kept, "INCR", "new");
         Ask(kept, "SAVE");
 
@@ -73,13 +76,15 @@ public sealed class ClusterToolTests
         await kept.RestartAsync();
         await Eventually.HoldsAsync("it serves", () => Find(kept, "GET", "new") == "1");
         Ask(kept, "DEL", "old", "new");
-        await Eventually.HoldsAsync("only the older reset is retained", () => Figure(kept, "cluster_retained_tombstones") == 1);
+        await Eventually.HoldsAsync(
+            "only the older reset is retained", () => Figure(kept, "cluster_retained_tombstones") == 1);
         await AssertAsync(2, "up to 1 tombstones per node, for node 2", $"{kept.Resp}", "status");
 
         using HttpClient http = new() { BaseAddress = new Uri($"http://{kept.Http}") };
         Assert.AreEqual(HttpStatusCode.Conflict, (await http.PostAsync("/remove?node=1", content: null)).StatusCode);
         await Eventually.HoldsAsync(
-            "it is removed", () => http.PostAsync("/remove?node=2", content: null).GetAwaiter().GetResult().IsSuccessStatusCode);
+            "it is removed",
+            () => http.PostAsync("/remove?node=2", content: null).GetAwaiter().GetResult().IsSuccessStatusCode);
         Assert.DoesNotContain("Retained", await AssertAsync(0, ": healthy", $"{kept.Resp}", "status"));
     }
 

@@ -113,7 +113,8 @@ public sealed class HttpAccessTests
         await using TestNode node = TestNode.Draw(
             [.. AclNode.Modules, "redis-cluster"], ("MAREKVS_USERS", $"tool on >secret {rules}"));
 
-        Assert.AreEqual(status, Access(node).CheckChange(Request("127.0.0.1", "", "tool:secret"), "CLUSTER|REMOVE")?.Status);
+        Assert.AreEqual(
+            status, Access(node).CheckChange(Request("127.0.0.1", "", "tool:secret"), "CLUSTER|REMOVE")?.Status);
     }
 
     [TestMethod]

@@ -150,7 +150,8 @@ internal sealed class ModelKubelet : IKubelet
 
     private sealed class Handler(ModelKubelet nodes) : HttpMessageHandler
     {
-        protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+        protected override Task<HttpResponseMessage> SendAsync(
+            HttpRequestMessage request, CancellationToken cancellationToken)
         {
             Uri uri = request.RequestUri!;
             if (request.Method == HttpMethod.Post && uri.PathAndQuery.Split('=') is ["/remove?node", string member])

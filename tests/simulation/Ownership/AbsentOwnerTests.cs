@@ -44,7 +44,8 @@ public sealed class AbsentOwnerTests
         Stamp written = cluster.Active.Max(node => node.Keyspace.Context.Clock.Last);
         cluster.Run(500);
         cluster.Await(
-            () => cluster.Active.All(node => keys.All(key => !MovingCluster.Holds(node, key) || MayPurge(node, key, written))),
+            () => cluster.Active.All(
+                node => keys.All(key => !MovingCluster.Holds(node, key) || MayPurge(node, key, written))),
             () => "expiry waits for the dead node");
         cluster.Await(
             () => cluster.Active.Sum(node => node.Replica.TombstoneCount) == retained,

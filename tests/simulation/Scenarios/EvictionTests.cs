@@ -51,7 +51,8 @@ public sealed class EvictionTests
         Delivery delivery, ReplicationFault fault = ReplicationFault.None, ExchangeFault exchangeFault = ExchangeFault.None)
     {
         // What is forgotten too early is to be gone before anything is compared.
-        ReplicationOptions replication = new() { AbsentAfterMilliseconds = AbsentAfterMilliseconds, CompareMilliseconds = 4000 };
+        ReplicationOptions replication =
+            new() { AbsentAfterMilliseconds = AbsentAfterMilliseconds, CompareMilliseconds = 4000 };
         using var cluster = new ScenarioCluster(
             delivery,
             options => options with { Replication = replication, Faults = fault, ExchangeFault = exchangeFault });

@@ -68,7 +68,8 @@ public sealed class RestartTests
     }
 
     /// <summary>A resets counters that C goes on adding to, and starts again while it sees nobody.</summary>
-    internal static void ResetAndStartAlone(Delivery delivery, ExchangeFault fault, long absentAfterMilliseconds = 600_000)
+    internal static void ResetAndStartAlone(
+        Delivery delivery, ExchangeFault fault, long absentAfterMilliseconds = 600_000)
     {
         using ScenarioCluster cluster = Patient(delivery, fault, absentAfterMilliseconds);
         cluster.Run(cluster.C, "5*INCR k", "3*INCR j", "5*HINCRBY h c 1");
@@ -90,7 +91,7 @@ public sealed class RestartTests
         delivery,
         options => options with
         {
-            Replication = new ReplicationOptions { AbsentAfterMilliseconds = absentAfterMilliseconds, CompareMilliseconds = 4000 },
+            Replication = new() { AbsentAfterMilliseconds = absentAfterMilliseconds, CompareMilliseconds = 4000 },
             ExchangeFault = fault,
         });
 

@@ -50,7 +50,8 @@ internal static class Volumes
         from member in node.Report?.Cluster.Absent ?? []
         where member > seen.Last && member < seen.First + RegionSpec.NodesMax
         where seen.Volumes.GetValueOrDefault(member) is not { } volume || !WasBound(volume) || IsStale(seen, volume)
-        select new Decision(Phase.ScalingDown, $"Removing node {member} from the members", new Step.Remove(node, member)))
+        select new Decision(
+            Phase.ScalingDown, $"Removing node {member} from the members", new Step.Remove(node, member)))
         .FirstOrDefault();
 
     /// <summary>Keeps a node from starting on data that the cluster has given up.</summary>
@@ -58,15 +59,16 @@ internal static class Volumes
         seen.Volumes.Where(volume => volume.Key <= through && IsStale(seen, volume.Value))
             .Select(volume => new Decision(
                 Phase.Paused,
-                $"{volume.Value.Name()} was retired over {ForgetHours(seen)} hours ago, and its data cannot be used again: " +
-                "delete it to continue"))
+                $"{volume.Value.Name()} was retired over {ForgetHours(seen)} hours ago, " +
+                "and its data cannot be used again: delete it to continue"))
             .FirstOrDefault();
 
     private static bool IsStale(Observation seen, V1PersistentVolumeClaim volume) =>
         (seen.Now - RetiredAt(volume))?.TotalHours >= ForgetHours(seen);
 
     private static int ForgetHours(Observation seen) => int.TryParse(
-        seen.Spec.Settings.GetValueOrDefault("MAREKVS_CLUSTER_FORGET_HOURS"), CultureInfo.InvariantCulture, out int hours)
+        seen.Spec.Settings.GetValueOrDefault("MAREKVS_CLUSTER_FORGET_HOURS"),
+        CultureInfo.InvariantCulture, out int hours)
         ? hours
         : DefaultForgetHours;
 

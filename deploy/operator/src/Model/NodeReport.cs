@@ -1,7 +1,8 @@
 namespace Marekvs.Operator.Model;
 
 /// <summary>What the operator needs of a node's <c>GET /status</c>.</summary>
-/// <remarks>Nodes of cluster protocol 13 report no <c>protocol</c>, <c>node.open</c> or <c>cluster.absent</c>.</remarks>
+/// <remarks>Nodes of cluster protocol 13 report no <c>protocol</c>, <c>node.open</c> or
+/// <c>cluster.absent</c>.</remarks>
 internal sealed record NodeReport(
     NodeFacts Node, ClusterFacts Cluster, DrainFacts Drain, JournalFacts Journal, MemoryFacts Memory, StoreFacts Store,
     ClientFacts Clients, int Protocol = 13);
