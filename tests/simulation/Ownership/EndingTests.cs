@@ -66,7 +66,18 @@ public sealed class EndingTests
         cluster.Settle();
         cluster.Leave(nodes[1]);
         cluster.Settle();
-        string key = cluster.Keys("key").First(key => MovingCluster.Holds(nodes[2], key));
+
+        // Only one peer has the end of this incarnation, so the vectors have to be levelled.
+        cluster.Network.Isolate([nodes[4]], [nodes[2], nodes[3], nodes[4]]);
+        cluster.Run(nodes[4], "SET", cluster.Keys("last").First(key => MovingCluster.Holds(nodes[4], key)), "v");
+        nodes[4].StallSyncs();
+        cluster.Run(800);
+        cluster.Kill(nodes[4], backAfter: 100, losesPower: true);
+        cluster.Heal();
+        cluster.Settle();
+        cluster.Run(11_000);
+        string key = cluster.Keys("key").First(key => MovingCluster.Holds(nodes[2], key) &&
+            nodes[2].Replica.Holdings.KeysIn(MovingCluster.PartitionOf(key)) == 0);
         cluster.Run(nodes[2], "SET", key, "v", "EX", "4");
         cluster.Run(15_000);
 
