@@ -236,7 +236,7 @@ public sealed partial class Cell
             }
 
             uniform &= !any || dot.State == visible.State;
-            if (!any || dot.Dot > visible.Dot)
+            if (!any || Outranks(dot, visible))
             {
                 visible = dot;
             }
@@ -645,6 +645,12 @@ public sealed partial class Cell
     }
 
     private static bool IsPartOfSketch(in CellDot dot) => dot.State is DotState.LiveUnion or DotState.Added;
+
+    /// <summary>The later dot wins, except that NX loses to any other write, as in both serial orders.</summary>
+    private static bool Outranks(in CellDot candidate, in CellDot visible) =>
+        (candidate.State == DotState.LiveIfFirst) == (visible.State == DotState.LiveIfFirst)
+            ? candidate.Dot > visible.Dot
+            : visible.State == DotState.LiveIfFirst;
 
     private static bool PreferMarked(in CellDot candidate, in CellDot visible) => visible.State switch
     {

@@ -12,7 +12,7 @@ public enum DotState : byte
     Live = 1,
 
     /// <summary>A value written only if absent (NX): among concurrent dots that all say so, the earliest is visible.
-    /// </summary>
+    /// It loses to any other concurrent value.</summary>
     LiveIfFirst = 2,
 
     /// <summary>A value raised (GT): among concurrent dots that all say so, the greatest payload is visible, compared

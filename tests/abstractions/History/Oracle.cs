@@ -32,7 +32,7 @@ public sealed class Oracle
         Int128 sum = 0;
         long deadline = long.MinValue;
         Operation[] puts = [.. _operations.Where((o, id) => o.Key == key && o.Kind == OperationKind.Put && !covered.Contains(id))];
-        Operation? winner = puts.All(o => o.IsIfFirst) ? puts.MinBy(o => o.Dot) : puts.MaxBy(o => o.Dot);
+        Operation? winner = puts.Where(o => !o.IsIfFirst).MaxBy(o => o.Dot) ?? puts.MinBy(o => o.Dot);
         bool isCarried = _operations.Exists(o => o.Key == key && o.Kind == OperationKind.Increment && o.Deadline == shownDeadline);
         for (int id = 0; id < _operations.Count; id++)
         {

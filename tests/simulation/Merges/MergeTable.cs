@@ -3,6 +3,9 @@ namespace Marekvs.Simulation.Tests.Merges;
 /// <summary>The results that no serial order gives, each with its row in the manual's merge table.</summary>
 internal static class MergeTable
 {
+    /// <summary>The commands that remove a whole key. The set has only one member.</summary>
+    private static readonly string[] Deletes = ["DEL k", "GETDEL k", "SREM k a"];
+
     public static readonly Row[] Rows =
     [
         new("Two pops", NeedsTwoCoordinators: true, static pair =>
@@ -18,7 +21,7 @@ internal static class MergeTable
                 ? [.. pair.Setup, pair.Second]
                 : null),
         new("A delete and a write to a key with a TTL", NeedsTwoCoordinators: false, static pair =>
-            pair.Setup is [_, string expiry] && Beside(pair, "DEL k", "GETDEL k") is { } write && IsAddition(write)
+            pair.Setup is [_, string expiry] && Beside(pair, Deletes) is { } write && IsAddition(write)
                 ? [write, expiry]
                 : null),
     ];
