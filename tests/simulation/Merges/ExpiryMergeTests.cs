@@ -130,7 +130,17 @@ public sealed class ExpiryMergeTests
             "string 11"),
         new("a write does not undo a shorter TTL", $"SADD k ann; {Renew}", "X EXPIREAT k @800000; Y SADD k eve", "",
             "set ann eve @800000"),
+        new("a recreated key does not get the old TTL", $"SADD k ann; {Renew}", "X DEL k; X SADD k bob; Y SADD k eve",
+            "", "set bob eve"),
         new("a write does not undo PERSIST", $"SADD k ann; {Renew}", "X PERSIST k; Y SADD k eve", "", "set ann eve"),
+    ];
+
+    /// <summary>The known anomalies of docs/consistency.md. A change here needs a change there.</summary>
+    private static readonly ExpiryStory[] Anomalies =
+    [
+        new("a counter outlasts an unseen TTL", "INCRBY k 5", "Y EXPIREAT k @100", "X INCR k", "string 6"),
+        new("a late write undoes a shorter TTL", $"SADD k ann; {Renew}", "X EXPIREAT k @100", "Y SADD k eve",
+            "set ann eve @900000"),
     ];
 
     public static IEnumerable<(Outage, Delivery)> Conditions =>
@@ -166,6 +176,33 @@ public sealed class ExpiryMergeTests
     [DynamicData(nameof(Conditions))]
     public void ConcurrentWrites_AcrossAPartition_KeepValueAndTtlTogether(Outage outage, Delivery delivery) =>
         StoryRun.PlayAcross(outage, delivery, Races);
+
+    [TestMethod]
+    [TestCategory(Tier.Integration)]
+    [DataRow(Delivery.Stream)]
+    [DataRow(Delivery.Exchange)]
+    public void KnownAnomalies_EndAsTheManualSays(Delivery delivery) =>
+        StoryRun.PlayAcross(Outage.Days, delivery, Anomalies);
+
+    [TestMethod]
+    [TestCategory(Tier.Integration)]
+    [DataRow(Delivery.Stream)]
+    [DataRow(Delivery.Exchange)]
+    public void Counter_RenewedOnOneSideAndStartedTwiceOnTheOther_KeepsItsTotal(Delivery delivery)
+    {
+        using var run = new StoryRun(
+            [new("two more lives", Counter, $"Y {Renew}", "X INCR k; X EXPIRE k 100", "string 7 @900000")], delivery);
+        run.Cluster.Cut(run.Cluster.C);
+        run.Run(static story => story.Early);
+        foreach (int seconds in new[] { 200, 400 })
+        {
+            run.Cluster.SkipTo(seconds);
+            run.Run(static story => story.Late);
+        }
+
+        run.Cluster.Meet();
+        run.Verify();
+    }
 
     [TestMethod]
     public void ConcurrentWrites_OnConnectedNodes_KeepValueAndTtlTogether()
