@@ -18,6 +18,8 @@ public sealed class LocalChaosTests
         ["ZRANGE 0 -1 WITHSCORES", "ZADD # m#", "ZADD 7 m#", "ZINCRBY 1 m#", "ZPOPMIN"],
         ["SMISMEMBER 1 2 3", "SADD #", "SADD #", "SREM #"],
         ["LRANGE 0 -1", "RPUSH #", "LPUSH #", "LPOP"],
+        ["GET", "SET #", "SET # XX", "SET # XX KEEPTTL", "INCRBY #"],
+        ["LRANGE 0 -1", "RPUSH #", "RPUSHX #", "LPOP"],
     ];
 
     private static readonly string[] AnyType = ["DEL", "EXPIREAT 200000000#", "EXPIRETIME"];

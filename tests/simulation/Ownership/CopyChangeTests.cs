@@ -28,6 +28,9 @@ public sealed class CopyChangeTests
         ("HSET k a 1; HINCRBY k b 2", [$"HEXPIREAT k {Late} FIELDS 1 a", "HPEXPIRE k 50 FIELDS 1 a", "HPEXPIRE k 50 FIELDS 2 a b"]),
         ($"HSET k a 1 b 2; HEXPIREAT k {Late} FIELDS 1 a", ["DEL k", "HPERSIST k FIELDS 1 a", "HSET k a 2", "DEL k; HSET k a 2"]),
         ("XADD k 1 f v; XADD k 2 f v; XGROUP CREATE k g 0", ["DEL k", "XDEL k 1", "XTRIM k MAXLEN 0", "XGROUP DESTROY k g"]),
+        ("SET k v; SET k w XX", ["SET k x XX", "SET k x XX; DEL k", "SET k x XX; SET k y"]),
+        ("ZADD k 1 a; ZINCRBY k 1 b", ["ZADD k XX 3 a 4 b", "ZADD k XX 3 a 4 b; ZREM k b"]),
+        ("RPUSH k a; RPUSHX k b", ["RPUSHX k c", "RPUSHX k c; DEL k", "DEL k; RPUSH k c; RPUSHX k d"]),
     ];
 
     private static IEnumerable<(string, string, int, bool, bool)> AllRows =>
