@@ -98,7 +98,7 @@ public sealed partial class Cell
                 // The digest covers the payload of a union, so that stays.
                 if (_dots[i] is { IsLive: true } dot && dot.Stamp <= fold.Through)
                 {
-                    _dots[i] = isRemoved ? new CellDot(dot.Origin, dot.Stamp, DotState.Dead, default)
+                    _dots[i] = isRemoved ? CellRoots.Replaced(dot)
                         : dot.State == DotState.LiveUnion ? dot
                         : dot with { Payload = default, Patched = null, Paged = null };
                 }

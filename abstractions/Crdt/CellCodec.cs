@@ -299,7 +299,9 @@ public static class CellCodec
     {
         var origin = new Origin(reader.ReadUInt32());
         var stamp = new Stamp(reader.ReadUInt64());
-        return stamp != Stamp.Zero ? new Dot(stamp, origin) : throw new RecordFormatException("a root has no timestamp");
+        return stamp != Stamp.Zero
+            ? new Dot(stamp, origin)
+            : throw new RecordFormatException("a root has no timestamp");
     }
 
     private static void WriteDeadDeadline(RecordWriter writer, Dot? deadline)

@@ -13,8 +13,8 @@ namespace Marekvs.Abstractions.Crdt;
 /// the root and holds nothing that continues it. Neither needs a tombstone beyond those that any removal leaves.
 /// </para>
 /// <para>
-/// Of several concurrent values, an update continues the one with the newest root and removes the others. So two
-/// updates never remove each other's roots.
+/// Of the values, increments and edits that it sees, an update continues the one with the newest root and removes the
+/// others. So two updates never remove each other's roots.
 /// </para>
 /// </remarks>
 public static class CellRoots
@@ -26,9 +26,11 @@ public static class CellRoots
     {
         ArgumentNullException.ThrowIfNull(delta);
         ArgumentNullException.ThrowIfNull(current);
+        bool isValue(Dot write) => current.DotList.Exists(dot => dot.Dot == write);
         Dot root = current.DotList.Where(dot => current.Shows(dot)).Select(static dot => RootOf(dot))
             .Concat(current.SlotList.Where(slot => current.Shows(slot)).Select(static slot => RootOf(slot)))
-            .DefaultIfEmpty(current.FirstWrite).Max();
+            .Concat(current.EditDots.Where(edit => edit.Stamp > current.Cut && !isValue(edit)))
+            .DefaultIfEmpty().Max();
         foreach (ref CellDot dot in CollectionsMarshal.AsSpan(delta.DotList))
         {
             if (dot.IsLive || dot.Origin == root.Origin)
@@ -76,7 +78,7 @@ public static class CellRoots
         return dot;
     }
 
-    /// <summary>Adds the tombstones of a record's roots to the delta of its removal. Any increment can be one.</summary>
+    /// <summary>Adds the tombstones of a record's roots to its removal. Any increment can be a root.</summary>
     internal static void AddTombstones(Cell delta, Cell current)
     {
         foreach (ref readonly CellDot dot in CollectionsMarshal.AsSpan(current.DotList))
@@ -131,14 +133,24 @@ public static class CellRoots
     private static Dot RootOf(in CounterSlot slot) => new(slot.Updated, slot.Origin);
 
     private static bool Removes(in CellDot entry, Dot root) =>
-        entry.Origin == root.Origin && entry.Stamp >= root.Stamp && entry.State != DotState.Added && RootOf(entry) != root;
+        entry.Origin == root.Origin && entry.Stamp >= root.Stamp && entry.State != DotState.Added &&
+        RootOf(entry) != root;
 
     /// <summary>Whether a root, or an update of it, is live in a state.</summary>
-    private static bool Holds(Cell cell, Dot root) =>
-        cell.DotList.Exists(dot => dot.IsLive && RootOf(dot) == root) ||
-        cell.HasEdit(root) || cell.Edits?.Fold?.First == root ||
-        (cell.FindSlot(root.Origin) is { } slot &&
-            slot.Generation <= root.Stamp && slot.ResetAt < root.Stamp && root.Stamp <= slot.Updated);
+    /// <param name="cell">The state.</param>
+    /// <param name="root">A value, an increment or an edit.</param>
+    public static bool Holds(Cell cell, Dot root)
+    {
+        ArgumentNullException.ThrowIfNull(cell);
+        return cell.DotList.Exists(dot => dot.IsLive && RootOf(dot) == root) ||
+            cell.HasEdit(root) || (cell.Edits?.Fold is { } fold && fold.First <= root && cell.IsFolded(root)) ||
+            (cell.FindSlot(root.Origin) is { } slot &&
+                slot.Generation <= root.Stamp && slot.ResetAt < root.Stamp && root.Stamp <= slot.Updated);
+    }
+
+    /// <summary>The tombstone of a value that says nothing about its root: the write that replaces it does.</summary>
+    internal static CellDot Replaced(in CellDot dot) =>
+        TombstoneOf(dot.Dot) with { Root = RootOf(dot).Origin == dot.Origin ? RootOf(dot) : default };
 
     /// <summary>Removes the deadline that came with a dot.</summary>
     /// <returns>The dot's tombstone.</returns>

@@ -5,9 +5,9 @@ namespace Marekvs.Abstractions.Crdt;
 /// idempotent: it runs on every node, in any order, any number of times. The dots around the payloads decide whether
 /// the record exists; this decides only what it holds.
 /// </summary>
-/// <remarks>What was merged cannot be taken apart, so a write that survives a delete keeps what it was merged with. To prevent
-/// that, name each new element by the call's dot, and change it with <see cref="Records.PutOptions.IsUpdate"/>. A copy keeps
-/// the name, so it may have to say that it is the later one (<see cref="Records.RecordKind.Copy"/>).</remarks>
+/// <remarks>What was merged cannot be taken apart, so a write that survives a delete keeps what it was merged with. To
+/// prevent that, name each new element by the call's dot, and change it with <see cref="Records.PutOptions.IsUpdate"/>.
+/// A copy keeps the name, so it may have to say that it is later (<see cref="Records.RecordKind.Copy"/>).</remarks>
 /// <param name="left">One payload.</param>
 /// <param name="right">Another payload of the same record.</param>
 /// <param name="joined">Receives the least upper bound.</param>

@@ -46,7 +46,7 @@ internal static class ListRecord
     /// <summary>A walk that begins at an end.</summary>
     internal static ElementCursor WalkFrom(Key key, ListEnd end) => key.Scan(Kind, reverse: end == ListEnd.Right);
 
-    /// <summary>Removes all elements, for a pop or a trim. Unlike a delete, that spares concurrent anchored ones.</summary>
+    /// <summary>Pops or trims all elements. Unlike a delete, that spares concurrent anchored ones.</summary>
     internal static void RemoveAll(Key key)
     {
         if (key.Call.IsAlone)

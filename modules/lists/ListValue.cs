@@ -41,18 +41,21 @@ internal static class ListValue
     internal static byte[] WithAnchor(Dot anchor, ReadOnlySpan<byte> value) => Encode(Pushed, default, anchor, value);
 
     /// <summary>The payload of LSET, which repeats the element's anchor.</summary>
-    internal static byte[] Amendment(Dot dot, ReadOnlySpan<byte> value, Dot? anchor = null) => Encode(SetUnderWay, dot, anchor, value);
+    internal static byte[] Amendment(Dot dot, ReadOnlySpan<byte> value, Dot? anchor = null) =>
+        Encode(SetUnderWay, dot, anchor, value);
 
     /// <summary>The payload of a copy. It lies at the position of its original, as did an earlier copy that may have been set.
     /// </summary>
     internal static byte[] Copy(Dot dot, ReadOnlySpan<byte> payload) => Encode(Set, dot, anchor: null, Of(payload));
 
     /// <summary>Whether a payload changes an element that another one made.</summary>
-    internal static bool IsAmendment(ReadOnlySpan<byte> payload) => payload.Length > 0 && (payload[0] & ~Anchored) == SetUnderWay;
+    internal static bool IsAmendment(ReadOnlySpan<byte> payload) =>
+        payload.Length > 0 && (payload[0] & ~Anchored) == SetUnderWay;
 
     /// <summary>Whether bytes are a payload.</summary>
     internal static bool IsValue(ReadOnlySpan<byte> payload) =>
-        payload.Length > 0 && (payload[0] & ~Anchored) is Pushed or Set or SetUnderWay && payload.Length >= HeadBytes(payload[0]);
+        payload.Length > 0 && (payload[0] & ~Anchored) is Pushed or Set or SetUnderWay &&
+        payload.Length >= HeadBytes(payload[0]);
 
     /// <summary>The join of two payloads; nothing may stand for one.</summary>
     internal static void Merge(ReadOnlySpan<byte> left, ReadOnlySpan<byte> right, RecordWriter joined)
@@ -62,7 +65,8 @@ internal static class ListValue
         joined.WriteBytes(newer[1..]);
     }
 
-    private static int HeadBytes(byte form) => 1 + ((form & Set) == 0 ? 0 : DotBytes) + ((form & Anchored) == 0 ? 0 : DotBytes);
+    private static int HeadBytes(byte form) =>
+        1 + ((form & Set) == 0 ? 0 : DotBytes) + ((form & Anchored) == 0 ? 0 : DotBytes);
 
     private static byte[] Encode(byte form, Dot dot, Dot? anchor, ReadOnlySpan<byte> value)
     {

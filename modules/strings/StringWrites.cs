@@ -127,7 +127,8 @@ internal static class StringWrites
 
         DotState state = options.IfAbsent ? DotState.LiveIfFirst : DotState.Live;
         bool isUpdate = options.IfPresent || options.Condition is { IsEqual: true };
-        Store(call, key, call.Args[2], new PutOptions(deadline, options.KeepDeadline, state) { IsUpdate = isUpdate }, expires);
+        var put = new PutOptions(deadline, options.KeepDeadline, state) { IsUpdate = isUpdate };
+        Store(call, key, call.Args[2], put, expires);
         return options.ReturnOld ? Reply.Written : Reply.Ok;
     }
 

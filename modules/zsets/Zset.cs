@@ -39,7 +39,8 @@ internal readonly ref struct Zset(Key key)
     {
         Span<byte> payload = stackalloc byte[Score.Length];
         Score.Write(payload, score);
-        var options = new PutOptions(state: Key.Call.IsAlone ? DotState.Live : mark, ifChanged: true) { IsUpdate = isUpdate };
+        DotState state = Key.Call.IsAlone ? DotState.Live : mark;
+        var options = new PutOptions(state: state, ifChanged: true) { IsUpdate = isUpdate };
         Key.Put(ZsetRecord.Kind, member, payload, options);
     }
 

@@ -62,7 +62,8 @@ public sealed class ScoreEntriesTests
 
     private sealed class EntriesModule : IModule
     {
-        private static readonly KeyType Board = new("scores", order: 200, isSingle: false, _ => "scoretable", ScoresModule.Score);
+        private static readonly KeyType Board =
+            new("scores", order: 200, isSingle: false, _ => "scoretable", ScoresModule.Score);
 
         public string Name => "entries";
 

@@ -36,12 +36,13 @@ public sealed class SimulationTests
         ["arrays"] = static seed => SimulationOptions.From(seed) with { Families = Workload.Arrays },
         ["json"] = static seed =>
             SimulationOptions.From(seed) with { Families = Workload.Json, LargeKeyRecords = seed % 3 == 0 ? 1 : null, HasFlushes = seed % 4 == 0 },
-        ["updates"] = static seed => (seed % 3 == 0 ? SimulationOptions.WithNewcomers(seed) : SimulationOptions.From(seed)) with
-        {
-            Families = Workload.Updates,
-            SentWholeBytes = seed % 2 == 0 ? 0 : null,
-            HasFlushes = seed % 5 == 4,
-        },
+        ["updates"] = static seed =>
+            (seed % 3 == 0 ? SimulationOptions.WithNewcomers(seed) : SimulationOptions.From(seed)) with
+            {
+                Families = Workload.Updates,
+                SentWholeBytes = seed % 2 == 0 ? 0 : null,
+                HasFlushes = seed % 5 == 4,
+            },
         ["series"] = SimulationOptions.WithSeries,
         ["vectors"] = static seed => SimulationOptions.From(seed) with { Families = Workload.Vectors },
         ["sketches"] = static seed => SimulationOptions.From(seed) with { Families = Workload.Sketches, LargeKeyRecords = seed % 3 == 0 ? 1 : null },

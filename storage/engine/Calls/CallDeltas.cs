@@ -367,7 +367,8 @@ internal sealed class CallDeltas(CausalContext context, CallEffects effects)
     /// <param name="retires">See <see cref="JournalEntry.Retires"/>.</param>
     /// <param name="anchorsSince">See <see cref="ClearVector.AnchorsSince"/>.</param>
     /// <returns>The vector.</returns>
-    public VersionVector Clear(KeyEntry entry, VersionVector? beyond = null, bool retires = false, Stamp anchorsSince = default)
+    public VersionVector Clear(
+        KeyEntry entry, VersionVector? beyond = null, bool retires = false, Stamp anchorsSince = default)
     {
         VersionVector clear = context.AppliedWith(entry.Partition, Dot);
         if (beyond is not null)

@@ -305,7 +305,8 @@ internal sealed class CausalContext
         // A flush may name partitions that are not held, whose own vectors do not advance.
         bool isApplied(ushort partition, Dot dot) =>
             IsApplied(partition != JournalEntry.EveryPartition && Presence.IsHeld(partition) ? partition : JournalEntry.EveryPartition, dot);
-        Clears.Forget(Presence.IsHeld, isApplied, PurgeRule.FlushesThrough, IsActive, _data.Unswept, PurgeRule.IsRetained);
+        Clears.Forget(
+            Presence.IsHeld, isApplied, PurgeRule.FlushesThrough, IsActive, _data.Unswept, PurgeRule.IsRetained);
         foreach (ushort partition in Clears.Partitions)
         {
             lock (_data.ShardOf(partition).Lock)

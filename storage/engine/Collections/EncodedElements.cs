@@ -2,9 +2,9 @@ using Marekvs.Abstractions.Crdt;
 
 namespace Marekvs.Storage.Engine;
 
-/// <summary>Records that <see cref="PackedElements"/> has no form for lie in the block of their leaf as the store has them:
-/// updates, and counters with a base value, a fraction, several origins or a reset. As a <see cref="Cell"/>, each would
-/// be seven objects and 600 bytes.</summary>
+/// <summary>Records that <see cref="PackedElements"/> has no form for lie in the block of their leaf as the store has
+/// them: updates, and counters with a base value, a fraction, several origins or a reset. As a <see cref="Cell"/>, each
+/// would be seven objects and 600 bytes.</summary>
 internal static class EncodedElements
 {
     // Together they keep an element within half of PackedElements.BytesMax.

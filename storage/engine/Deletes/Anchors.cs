@@ -18,7 +18,8 @@ internal static class Anchors
 
     /// <summary>Whether a delta adds an element with an anchor.</summary>
     public static bool IsIn(RecordKind? kind, ReadOnlySpan<byte> delta) => kind?.AnchorOf is { } anchorOf &&
-        (!CellCodec.TryReadSimple(delta, out _, out _, out ReadOnlySpan<byte> payload) || anchorOf(payload) is not null);
+        (!CellCodec.TryReadSimple(delta, out _, out _, out ReadOnlySpan<byte> payload) ||
+            anchorOf(payload) is not null);
 
     /// <summary>A lower bound of the anchors that a collection has or can give; zero if its kinds have none.</summary>
     public static Stamp OldestIn(KeyTypeCatalog types, Collection elements)

@@ -31,8 +31,8 @@ internal sealed class ClearVector(VersionVector common)
     /// <summary>The one space of keys that it empties (FLUSHDB); null when it is not confined to one.</summary>
     public int? Space { get; set; }
 
-    /// <summary>The delete of a key also removes the elements whose <see cref="Anchors"/> it covers, from this timestamp
-    /// on. Zero if it removes none.</summary>
+    /// <summary>The delete of a key also removes the elements whose <see cref="Anchors"/> it covers, from this
+    /// timestamp on. Zero if it removes none.</summary>
     public Stamp AnchorsSince { get; set; }
 
     /// <summary>All vectors, each with its partition, or that which stands for all.</summary>
@@ -62,7 +62,8 @@ internal sealed class ClearVector(VersionVector common)
     public VersionVector In(ushort partition) => _own is null ? common : _own.GetValueOrDefault(partition, common);
 
     /// <summary>Whether the delete of a key removes the elements with an anchor.</summary>
-    public bool RemovesAnchor(Dot anchor) => AnchorsSince != Stamp.Zero && anchor.Stamp >= AnchorsSince && common.Covers(anchor);
+    public bool RemovesAnchor(Dot anchor) =>
+        AnchorsSince != Stamp.Zero && anchor.Stamp >= AnchorsSince && common.Covers(anchor);
 
     /// <summary>The <see cref="AnchorsSince"/> of a delete that stands for this one and another.</summary>
     public Stamp AnchorsSinceWith(ClearVector other) => AnchorsSince == Stamp.Zero || other.AnchorsSince == Stamp.Zero

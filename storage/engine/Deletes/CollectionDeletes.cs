@@ -25,7 +25,7 @@ internal sealed class CollectionDeletes(EngineCall call, KeyspaceData data, Caus
 
     /// <param name="entry">The key.</param>
     /// <param name="all">Its elements; most deletes do not look at them.</param>
-    /// <param name="isTrim">Whether it removes the elements rather than the key, and so spares <see cref="Anchors"/>.</param>
+    /// <param name="isTrim">Whether only the elements are meant, so that <see cref="Anchors"/> are spared.</param>
     /// <returns>The vector.</returns>
     public VersionVector Delete(KeyEntry entry, IEnumerable<StoredElement> all, bool isTrim)
     {
@@ -81,7 +81,8 @@ internal sealed class CollectionDeletes(EngineCall call, KeyspaceData data, Caus
     }
 
     /// <summary>Deletes the elements that a vector covers beyond the applied one, also those that have yet to come.</summary>
-    public VersionVector ClearBeyond(KeyEntry entry, VersionVector? beyond, bool retires = false, Stamp anchorsSince = default)
+    public VersionVector ClearBeyond(
+        KeyEntry entry, VersionVector? beyond, bool retires = false, Stamp anchorsSince = default)
     {
         VersionVector deleted = deltas.Clear(entry, beyond, retires, anchorsSince);
         var vector = new ClearVector(deleted) { AnchorsSince = anchorsSince };

@@ -134,7 +134,8 @@ internal sealed class FlushSweeper(
             RecordState? filter(StoredElement record)
             {
                 RecordState left = record.State.Cleared(flushed, withCounters: true);
-                return Anchors.Of(data.Types.KindOf(record.Suffix[0]), left) is { } anchor && flushed.Covers(anchor) ? left.Tombstones
+                return Anchors.Of(data.Types.KindOf(record.Suffix[0]), left) is { } anchor && flushed.Covers(anchor)
+                    ? left.Tombstones
                     : left.IsEmpty || !RecordJoins.IsSame(left, record.State) ? left
                     : null;
             }

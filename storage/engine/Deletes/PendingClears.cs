@@ -8,7 +8,8 @@ namespace Marekvs.Storage.Engine;
 /// Deletes of whole keys and of everything that this node has taken in, as long as something they delete may still
 /// arrive: whatever is joined into a key passes through the vectors remembered for it. A vector is forgotten once the
 /// applied vector says the same. The one of a FLUSHALL also turns away increments of counters that began before it, and
-/// for that is kept until every node has taken the flush in, those that are away too. So is one that concerns <see cref="Anchors"/>.
+/// for that is kept until every node has taken the flush in, those that are away too. So is one that concerns
+/// <see cref="Anchors"/>.
 /// </summary>
 /// <remarks>A node that joins or catches up keeps every delete of that time. If they outgrow memory, a checkpoint moves those of whole keys
 /// to <see cref="StoredClears"/>, and a lookup by name then reads the store.</remarks>
@@ -142,7 +143,8 @@ internal sealed class PendingClears
     /// <summary>Whether a delete of a key, or of everything, removes its elements with an anchor.</summary>
     /// <exception cref="StorageException">The store failed.</exception>
     public bool RemovesAnchor(ushort partition, byte[] name, Dot anchor) => !IsEmpty &&
-        (FlushedIn(partition, name).Covers(anchor) || OfKey(partition, name).Any(clear => clear.Vector.RemovesAnchor(anchor)));
+        (FlushedIn(partition, name).Covers(anchor) ||
+            OfKey(partition, name).Any(clear => clear.Vector.RemovesAnchor(anchor)));
 
     /// <summary>Whether some delete reaches beyond the applied vector of a partition.</summary>
     public bool IsAwaited(ushort partition, Func<ushort, Dot, bool> isApplied)
@@ -268,8 +270,8 @@ internal sealed class PendingClears
     /// <param name="unswept">Flushes are kept until these are swept.</param>
     /// <param name="isRetained">Whether the delete of a key is kept for concurrent writes.</param>
     public void Forget(
-        Func<ushort, bool> isHeld, Func<ushort, Dot, bool> isApplied, Stamp stable, Func<ushort, Origin, bool> isActive, UnsweptSlices unswept,
-        Predicate<PendingClear> isRetained)
+        Func<ushort, bool> isHeld, Func<ushort, Dot, bool> isApplied, Stamp stable, Func<ushort, Origin, bool> isActive,
+        UnsweptSlices unswept, Predicate<PendingClear> isRetained)
     {
         if (IsEmpty)
         {

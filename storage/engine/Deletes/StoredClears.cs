@@ -4,8 +4,8 @@ using Marekvs.Abstractions.Storage;
 
 namespace Marekvs.Storage.Engine;
 
-/// <summary>The rows of <see cref="PendingClears"/> that do not fit in memory: one per key, with <c>stamp u64 | ClearVector</c>
-/// as in the journal.
+/// <summary>The rows of <see cref="PendingClears"/> that do not fit in memory: one per key, with
+/// <c>stamp u64 | ClearVector</c> as in the journal.
 /// Each member reads the store, and may throw <see cref="StorageException"/>.</summary>
 internal sealed class StoredClears(IStore store)
 {

@@ -330,11 +330,13 @@ internal sealed class ChunkJoins(
         List<Dot> left = [];
         for (KeyChunk.Records records = chunk.Walk(); records.MoveNext();)
         {
-            RecordState record = RecordState.Read(IsLargeValue(records) ? LargeValueRecord.CellIn(records.Record) : records.Record);
+            RecordState record = RecordState.Read(
+                IsLargeValue(records) ? LargeValueRecord.CellIn(records.Record) : records.Record);
             left.AddRange(record.LiveDots());
 
             // Any increment may be the root of an update here.
-            left.AddRange(record.HasCounter ? record.ToCell().Slots.Select(static slot => new Dot(slot.Generation, slot.Origin)) : []);
+            IReadOnlyList<CounterSlot> slots = record.HasCounter ? record.ToCell().Slots : [];
+            left.AddRange(slots.Select(static slot => new Dot(slot.Generation, slot.Origin)));
         }
 
         ILookup<Origin, ulong> before = left.ToLookup(static dot => dot.Origin, static dot => dot.Stamp.Value - 1);
@@ -532,9 +534,20 @@ internal sealed class ChunkJoins(
         KeyEntry? entry = Find(partition, name);
         Cell cell = _joins.LargeValues.Resolve(entry, record);
         Dot[] missing = _joins.LargeValues.FindMissing(entry, record);
-        foreach (CellDot stub in CellCodec.Read(LargeValueRecord.CellIn(record)).Dots.Where(dot => missing.Contains(dot.Dot)))
+        Cell sent = CellCodec.Read(LargeValueRecord.CellIn(record));
+        foreach (CellDot stub in sent.Dots.Where(dot => missing.Contains(dot.Dot)))
         {
             cell.AddDot(stub);
+        }
+
+        // A missing fold has taken its writes along, but the peer has not deleted them.
+        IReadOnlyList<CellDot> mine = entry?.Value.Cell?.Dots ?? [];
+        foreach (Dot root in mine.Where(static dot => dot.IsUpdate).Select(static dot => dot.Root))
+        {
+            if (CellRoots.Holds(sent, root) && !CellRoots.Holds(cell, root) && IsMine(partition, root))
+            {
+                cell.AddDot(new CellDot(root.Origin, root.Stamp, DotState.Live, default));
+            }
         }
 
         return cell;

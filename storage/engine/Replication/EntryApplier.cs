@@ -294,7 +294,8 @@ internal sealed class EntryApplier(
 
             mayScan |= data.Types.KindOf(records.Tag) is not null && data.StoredTombstones.MayAffect(records.Partition, records.Name, records.Delta);
             mayScan |= context.Clears.StoredVectorOf(records.Partition) is { } stored &&
-                (stored.Covers(new Dot(entry.Stamp, entry.Origin)) || Anchors.IsIn(data.Types.KindOf(records.Tag), records.Delta));
+                (stored.Covers(new Dot(entry.Stamp, entry.Origin)) ||
+                    Anchors.IsIn(data.Types.KindOf(records.Tag), records.Delta));
             if (key is { Value.HasPages: true } && records.Tag == data.Types.Single?.Kind.Tag)
             {
                 Preload.NeedPages(key, records.Delta);

@@ -165,7 +165,8 @@ internal sealed class RecordJoins(
     /// <summary>Puts a joined record in place.</summary>
     public void Put(KeyEntry entry, ReadOnlySpan<byte> suffix, in RecordState state)
     {
-        if (Anchors.Of(data.Types.KindOf(suffix[0]), state) is { } anchor && Clears.RemovesAnchor(entry.Partition, entry.Name, anchor))
+        if (Anchors.Of(data.Types.KindOf(suffix[0]), state) is { } anchor &&
+            Clears.RemovesAnchor(entry.Partition, entry.Name, anchor))
         {
             Effects.Set(entry, suffix, state.Tombstones);
             return;

@@ -23,6 +23,8 @@ public sealed class UpdateTests
         new("SET K a", "DEL K; SET K new", "SET K b XX EX 900", "GET K; TTL K", "new; -1"),
         new("SET K a", "DEL K; SADD K m", "SET K b XX", "TYPE K", "set"),
         new("INCR K; INCR K", "DEL K", "SET K 7 XX", "EXISTS K", "0"),
+        new("APPEND K a; APPEND K b", "DEL K", "SET K c XX", "EXISTS K", "0"),
+        new("SET K a; APPEND K b", "DEL K", "SET K c XX", "EXISTS K", "0"),
         new($"SET K {Large}", "DEL K", $"SET K b{Large} XX", "EXISTS K", "0"),
         new("ZADD K 1 m 2 n", "DEL K", "ZADD K XX 5 m", "EXISTS K", "0"),
         new("ZADD K 1 m 2 n", "ZREM K m", "ZADD K XX GT 5 m 6 n", Scores, "n 6"),
@@ -57,6 +59,9 @@ public sealed class UpdateTests
         new("SET K a", "SET K b", "SET K c XX EX 900", "GET K; TTL K", "b; -1"),
         new("SET K 1", "INCR K", "SET K 10 XX", "GET K", "11"),
         new("INCR K", "INCR K", "SET K 10 XX", "GET K", "11"),
+        new("APPEND K a; APPEND K b", "GET K", "SET K c XX; SET K d XX", "GET K", "d"),
+        new("SET K a; APPEND K b", "SET K c XX", "SET K d XX", "GET K", "d", Reversed: "c"),
+        new($"SET K {Large}; APPEND K {Large}", "GET K", "SET K c XX", "GET K", "c"),
         new("INCR K", "INCR K; SET K 20 XX", "SET K 10 XX; SET K 30 XX", "EXISTS K", "1"),
         new("SET K a", "DEL K", "SET K b; SET K c XX", "GET K", "c"),
         new("SET K a", "DEL K", "SET K b XX; SET K c", "GET K", "c"),
@@ -160,10 +165,11 @@ public sealed class UpdateTests
 
     /// <summary>Runs each conflict on four keys: in both orders, on the creator's node and on the other one.</summary>
     private static void Play(
-        Conflict[] conflicts, Delivery delivery, bool restarts, Func<SimulationOptions, SimulationOptions>? change = null)
+        Conflict[] conflicts, Delivery delivery, bool restarts,
+        Func<SimulationOptions, SimulationOptions>? change = null)
     {
         using var cluster = new ScenarioCluster(delivery, options =>
-            (change?.Invoke(options) ?? options) with { SentWholeBytes = Large.Length / 2, RangeTombstoneElements = 4 });
+            (change?.Invoke(options) ?? options) with { SentWholeBytes = 10_000, RangeTombstoneElements = 4 });
         (Conflict Conflict, string Key, int Variant)[] plays =
             [.. conflicts.SelectMany(static (one, i) => Enumerable.Range(0, 4).Select(n => (one, $"k{i}-{n}-", n)))];
         static string[] on(string key, string commands) =>
@@ -172,7 +178,13 @@ public sealed class UpdateTests
                select string.Join(' ', command.Split(' ').Select(word => word is "K" or "K2" ? key + word : word)),
         ];
 
-        cluster.Run(cluster.A, [.. plays.SelectMany(static play => on(play.Key, play.Conflict.Before))]);
+        foreach ((Conflict conflict, string key, int variant) in plays)
+        {
+            cluster.Run(variant is 0 or 3 ? cluster.A : cluster.B, on(key, conflict.Before));
+        }
+
+        // Edits become stable, and are folded.
+        cluster.Wait(3000);
         cluster.Agree();
         cluster.Part();
         foreach ((Conflict conflict, string key, int variant) in plays)
@@ -206,10 +218,12 @@ public sealed class UpdateTests
             string expected = variant % 2 == 0 ? conflict.Expected : conflict.Reversed ?? conflict.Expected;
             foreach (SimulatedNode node in cluster.Nodes)
             {
-                string found = string.Join("; ", on(key, conflict.Read).Select(read => ScenarioCluster.Answer(node, read)));
+                string found = string.Join(
+                    "; ", on(key, conflict.Read).Select(read => ScenarioCluster.Answer(node, read)));
                 if (found != expected)
                 {
-                    wrong.Add($"{key} at {node}: {found}, not {expected}; {conflict}".Replace(Large, "...", StringComparison.Ordinal));
+                    string fault = $"{key} at {node}: {found}, not {expected}; {conflict}";
+                    wrong.Add(fault.Replace(Large, "...", StringComparison.Ordinal));
                 }
             }
         }

@@ -13,7 +13,8 @@ internal sealed class UpdateFamily(string name, string write, params string[] up
         switch (client.Random.Next(10))
         {
             case < 2:
-                string[] command = [.. write.Split(' ').Select(word => word == "K" ? key : word == "U" ? client.Unique : word)];
+                string[] command =
+                    [.. write.Split(' ').Select(word => word == "K" ? key : word == "U" ? client.Unique : word)];
                 client.Run(_ => client.Note(OperationKind.Count, key, amount: 1), command);
                 break;
             case 2 when MayDelete(key):
@@ -26,7 +27,8 @@ internal sealed class UpdateFamily(string name, string write, params string[] up
     }
 
     public override string? Check(SimulatedNode node, Oracle oracle, string key) =>
-        MayDelete(key) || oracle.HasFlushed || oracle.CountOf(key).Least == 0 || ReplyText.Read(node.Run("EXISTS", key)).Number == 1
+        MayDelete(key) || oracle.HasFlushed || oracle.CountOf(key).Least == 0 ||
+        ReplyText.Read(node.Run("EXISTS", key)).Number == 1
             ? null
             : $"{key} is gone, though nobody deleted it";
 }

@@ -83,13 +83,16 @@ internal sealed class Workload(Random random, Oracle oracle, Action<string> trac
     /// <summary>Writes that apply only to what exists.</summary>
     public static IReadOnlyList<Family> Updates() =>
     [
-        new UpdateFamily("session", "SET K U", "SET K U XX", "SET K U XX KEEPTTL", "SET K U XX EX 9000", "EXPIRE K 9000"),
+        new UpdateFamily("text", "APPEND K U", "SET K U XX", "SET K U XX; APPEND K U"),
+        new UpdateFamily(
+            "session", "SET K U", "SET K U XX", "SET K U XX KEEPTTL", "SET K U XX EX 9000", "EXPIRE K 9000"),
         new UpdateFamily("number", "INCR K", "SET K U XX", "SET K U XX; INCR K"),
         new UpdateFamily("member", "ZADD K U m", "ZADD K XX U m", "ZADD K XX GT U m", "ZADD K XX INCR 1 m"),
         new UpdateFamily("field", "HSET K f U", "HSETEX K FXX FIELDS 1 f U", "HSETEX K FXX EX 9000 FIELDS 1 f U"),
         new UpdateFamily("doc", "JSON.SET K $ [1]", "JSON.SET K $ [2] XX", "JSON.SET K $[0] U XX"),
         new UpdateFamily("feed", "RPUSH K U", "RPUSHX K U", "LPUSHX K U", "LSET K 0 U"),
-        new MixedFamily("queue", "RPUSH K V", "RPUSHX K U", "LINSERT K AFTER V U", "LPOP K", "LTRIM K 1 5", "RENAME K L", "DEL K"),
+        new MixedFamily(
+            "queue", "RPUSH K V", "RPUSHX K U", "LINSERT K AFTER V U", "LPOP K", "LTRIM K 1 5", "RENAME K L", "DEL K"),
         new MixedFamily("lease", "SET K U PX T", "SET K U XX PX T", "SET K U XX KEEPTTL", "RENAME K L", "DEL K"),
         new MixedFamily(
             "board", "ZADD K 5 a 6 b 7 c", "ZADD K XX U a 1 b", "ZINCRBY K 1 c", "ZADD K XX 2 c", "ZREM K a",
