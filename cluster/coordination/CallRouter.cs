@@ -147,7 +147,7 @@ internal sealed class CallRouter : IDisposable
 
     private Route Coordinate(ClientRouting client, in Call call, CallPartitions readSet, ReadOnlySpan<byte> input)
     {
-        
+
 
         client.Begin(_context.Time);
         Destination destination = _coordinators.DestinationOf(readSet);

@@ -614,7 +614,7 @@ internal sealed class Collection(KeyTypeCatalog types, ElementTree? tree = null)
                 at.Marks &= ~ElementMarks.Used;
                 leads |= isSaved;
             }
-            else if (isSaved && (isUrgent || !isScanned || !isWritten)  &&
+            else if (isSaved && (isUrgent || !isScanned || !isWritten) &&
                 at.Suffix is var suffix && _pins?.Has(suffix) != true)
             {
                 hasDroppedWritten |= isWritten;

@@ -22,7 +22,7 @@ internal sealed class KeyDifference(KeyTypeCatalog types)
     public KeyType? Type { get; private set; }
 
     /// <summary>The deadline it was given.</summary>
-    public long Deadline => _value.IsVisible  ? _value.Deadline : _register.Deadline;
+    public long Deadline => _value.IsVisible ? _value.Deadline : _register.Deadline;
 
     /// <summary>Whether its single record says something else, and not by edits or patches alone.</summary>
     public bool IsValueReplaced { get; private set; }

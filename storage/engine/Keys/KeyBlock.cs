@@ -67,7 +67,7 @@ internal sealed class KeyBlock(KeyTypeCatalog types)
     /// <summary>The length of a key's block, or 0 when it is too large or too rich.</summary>
     public int LengthOf(KeyEntry entry)
     {
-        if (entry.Name.Length > NameBytesMax  || !entry.HasContent)
+        if (entry.Name.Length > NameBytesMax || !entry.HasContent)
         {
             return 0;
         }

@@ -263,7 +263,7 @@ internal sealed class MemoryBound(KeyspaceData data, long bytesMax)
 
     /// <summary>Whether a collection has to be paged although it is small: a tombstone can keep its key in memory for minutes.</summary>
     private bool IsPinnedForLong(Shard shard, KeyEntry entry, long limit) =>
-        entry is { IsHeld: true,  Elements: { ObjectId: not 0, Tree.Bytes: > PagedBytesMin } } &&
+        entry is { IsHeld: true, Elements: { ObjectId: not 0, Tree.Bytes: > PagedBytesMin } } &&
         shard.ResidentBytes > limit + (limit / 16) && data.Tombstones.HasIn(entry.Partition);
 
     private void Trim(Shard shard, KeyEntry entry, Collection elements, long limit)

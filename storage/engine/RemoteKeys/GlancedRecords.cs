@@ -90,7 +90,7 @@ internal sealed class GlancedRecords(KeyspaceData data, CausalContext context)
             entry.IsUsed = true;
             state = entry.Value;
             value = state.HasPages || state.HasEdits ? default : state.Visible;
-            return entry is { Elements: null or { IsBlank: true },  Value: { IsHiding: false, HasPages: false, HasEdits: false } };
+            return entry is { Elements: null or { IsBlank: true }, Value: { IsHiding: false, HasPages: false, HasEdits: false } };
         }
 
         if (shard.Table.FindBlock(key.Hash, key.Name) is not (not 0 and uint block))

@@ -1,6 +1,5 @@
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Crdt;
-using Marekvs.Abstractions.Hosting;
 using Marekvs.Abstractions.Storage;
 
 namespace Marekvs.Storage.Engine;

@@ -12,7 +12,7 @@ internal sealed class ValueVerbs(CallDeltas deltas, CallEffects effects)
         ref RecordState old = ref entry.Value;
         bool added = !old.IsVisible;
         deltas.RenewStamp(old);
-        long deadline =  old.DeadlineAfter(options);
+        long deadline = old.DeadlineAfter(options);
         if (kind.Merge is null && deltas.IsPlain(old, options, isValue: true))
         {
             deltas.PutPlain(entry, kind, default, payload, deadline);
