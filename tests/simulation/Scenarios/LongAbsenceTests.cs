@@ -1,5 +1,3 @@
-using Marekvs.Testing;
-
 namespace Marekvs.Simulation.Tests.Scenarios;
 
 /// <summary>Tombstones are retained for as long as a member is absent, but only those that concern it.</summary>
