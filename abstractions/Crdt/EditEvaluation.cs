@@ -14,7 +14,7 @@ internal sealed class EditEvaluation
     private ImmutableList<LoggedEdit>? _edits;
     private CellDot _base;
 
-    // The XOR of the hashes of the hidden edits and of the steps.
+    // The XOR of the hashes of the hidden edits and of the steps that are not folded.
     private ulong _hash;
 
     // Takes the place of the base once an edit has added to a sketch. The steps up to then cannot be undone.
@@ -23,6 +23,9 @@ internal sealed class EditEvaluation
 
     // The number of hidden edits before the first step.
     private int _hidden;
+
+    // The number of first steps that are in the base by now. Applying the overlay to them again changes nothing.
+    private int _folded;
     private byte[]? _whole;
 
     public Lock Lock { get; } = new();
@@ -49,16 +52,18 @@ internal sealed class EditEvaluation
             return null;
         }
 
-        int kept = isReusable ? CountCommon(log.Pending, hidden, _steps.Count, index => _steps[index].Edit.Dot) : 0;
+        int kept = isReusable
+            ? _folded + CountCommon(log.Pending, hidden, _steps.Count - _folded, index => _steps[_folded + index].Edit.Dot)
+            : 0;
         (_edits, _whole) = (null, null);
         if (kept == 0 || kept < _stepsInSketch || !TryUndoTo(kept, log))
         {
             Reset(log, hidden);
         }
 
-        while (hidden + _steps.Count < log.Pending.Count)
+        for (int at = hidden + _steps.Count - _folded; at < log.Pending.Count; at++)
         {
-            LoggedEdit next = log.Pending[hidden + _steps.Count];
+            LoggedEdit next = log.Pending[at];
             if (!mayRead && FindMissing(next.Edit) is { } missing)
             {
                 return missing;
@@ -69,6 +74,22 @@ internal sealed class EditEvaluation
 
         _edits = log.Pending;
         return null;
+    }
+
+    /// <summary>Keeps the steps across a fold of the first ones, so that a long log is not applied again after each of
+    /// many folds. It starts over once most steps are folded.</summary>
+    /// <param name="before">The old base value.</param>
+    /// <param name="after">The new one.</param>
+    /// <param name="folded">The edits in between.</param>
+    public void Rebase(in CellDot before, in CellDot after, EditLog folded)
+    {
+        int count = folded.Pending.Count;
+        if (_hidden == 0 && _sketch is null && 2 * (_folded + count) <= _steps.Count && IsSame(before, _base) &&
+            _steps.GetRange(_folded, count).Select(static step => step.Edit.Dot)
+                .SequenceEqual(folded.Pending.Select(static edit => edit.Dot)))
+        {
+            (_base, _folded, _hash, _edits) = (after, _folded + count, _hash ^ folded.Hash, null);
+        }
     }
 
     /// <summary>Whether two dots have the same bytes, in whatever form.</summary>
@@ -140,7 +161,7 @@ internal sealed class EditEvaluation
     public List<Range>? RangesFrom(int first, int gapsBefore)
     {
         List<Range> ranges = [];
-        foreach (Step step in _steps.Skip(first))
+        foreach (Step step in _steps.Skip(_folded + first))
         {
             if (step.Edit.Edit.Kind == EditKind.AddToSketch)
             {
@@ -193,7 +214,7 @@ internal sealed class EditEvaluation
         }
 
         ulong expected = _hash;
-        for (int i = _hidden + kept; i < log.Pending.Count; i++)
+        for (int i = _hidden + kept - _folded; i < log.Pending.Count; i++)
         {
             expected ^= log.Pending[i].Hash;
         }
@@ -204,6 +225,7 @@ internal sealed class EditEvaluation
     private void Reset(EditLog log, int hidden)
     {
         _steps.Clear();
+        _folded = 0;
         (_sketch, _stepsInSketch, _hidden, Overlay, Length) = (null, 0, hidden, new StringOverlay(), _base.Length);
         _hash = log.Pending.Take(hidden).Aggregate(0UL, static (hash, edit) => hash ^ edit.Hash);
     }
@@ -247,6 +269,7 @@ internal sealed class EditEvaluation
         {
             // The store failed or memory ran out. The next update starts over.
             _steps.Clear();
+            _folded = 0;
             throw;
         }
 

@@ -4,6 +4,9 @@ namespace Marekvs.Abstractions.Crdt;
 /// nor the digest. It is for the storage engine, which holds the key's lock.</summary>
 public sealed class FoldStep
 {
+    /// <summary>So many take a few milliseconds.</summary>
+    private const int EditsMax = 8192;
+
     private readonly Cell _cell;
     private readonly EditLog _edits;
     private readonly CellDot _base;
@@ -17,14 +20,14 @@ public sealed class FoldStep
     /// <summary>The base value, if it is paged.</summary>
     public PagedValue? PagedBase => _base.Paged;
 
-    /// <summary>The indexes of the pages that the step is likely to read.</summary>
+    /// <summary>The indexes of the pages that the step is likely to need, and that are not in memory.</summary>
     public IReadOnlySet<int> Pages { get; }
 
     /// <summary>Chooses the edits of the next step.</summary>
     /// <param name="cell">The record.</param>
     /// <param name="stable">Every replica has all writes up to here, and this one has all that were concurrent with
     /// them.</param>
-    /// <param name="pagesMax">About how many pages the step may change.</param>
+    /// <param name="pagesMax">About how many pages the step may bring into memory.</param>
     /// <returns>Null if nothing can be folded yet.</returns>
     public static FoldStep? Plan(Cell cell, Stamp stable, int pagesMax)
     {
@@ -46,7 +49,7 @@ public sealed class FoldStep
         (int count, long appended) = (0, 0);
         foreach (LoggedEdit logged in log.Pending)
         {
-            bool isFull = pages.Count + (appended / ValuePage.Size) >= pagesMax;
+            bool isFull = count >= EditsMax || pages.Count + (appended / ValuePage.Size) >= pagesMax;
             if (logged.Dot.Stamp > through && (isFull || logged.Dot.Stamp > stable))
             {
                 break;
@@ -62,7 +65,10 @@ public sealed class FoldStep
             };
             for (long page = from / ValuePage.Size; page * ValuePage.Size < to; page++)
             {
-                pages.Add((int)page);
+                if (value.Paged?.IsResident((int)page) != true)
+                {
+                    pages.Add((int)page);
+                }
             }
 
             (count, appended, through) = (count + 1, appended + edit.Growth, Stamp.Max(through, logged.Dot.Stamp));
@@ -86,16 +92,22 @@ public sealed class FoldStep
 
         ulong hash = _cell.HashOfBase() ^ _edits.Hash;
         CellDot value = EditFold.Name(writes.Newest, hash);
-        EditEvaluation result = _edits.Evaluation!;
-        lock (result.Lock)
+
+        // The shared evaluation of a short string has the count that PFCOUNT has kept.
+        EditEvaluation shared = _edits.Evaluation!;
+        EditEvaluation result = _base.Paged is null && _edits.Pending.Count == _cell.PendingEdits ? shared : new();
+        lock (shared.Lock)
         {
             result.Update(_edits, hidden: 0, _base, mayRead: true);
             bool isShort = result.Base.Paged is null && result.Length <= Limits.LoadedValueBytesMax;
-            value = isShort ? value with { Payload = result.ReadAll() } : value with { Paged = result.Base.Paged ?? toPages(result.Base) };
+            value = isShort
+                ? value with { Payload = result.ReadAll() }
+                : value with { Paged = result.Base.Paged ?? toPages(result.Base) };
             var fold = new EditFold(_cell.FirstWrite, writes.Newest, writes, hash, value);
             Cell folded = _cell.Clone();
             folded.SetEdits(_cell.Edits!.With(fold));
             value.Paged?.Overwrite(result.Overlay, result.Length);
+            shared.Rebase(_base, value, _edits);
             return folded;
         }
     }

@@ -186,6 +186,8 @@ public sealed class PagedValue(ulong id, int length, ulong? digest, Func<int, by
         return dot with { Paged = null, Patched = patched, Payload = patched is null ? bytes.AsMemory() : default };
     }
 
+    internal bool IsResident(int index) => _pages.ContainsKey(index);
+
     /// <summary>Writes a fold into it; nothing has changed if a page cannot be read or allocated. The revisions of
     /// earlier patches mean nothing from then on.</summary>
     internal void Overwrite(StringOverlay overlay, int newLength)

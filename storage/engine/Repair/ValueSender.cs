@@ -11,7 +11,7 @@ internal sealed class ValueSender(KeyspaceData data)
     /// its partition fails, and a later round starts again.</summary>
     private const int ReplacementsMax = 8;
 
-    /// <summary>A fold would replace the value that is being sent. It waits for about five seconds after each part.</summary>
+    /// <summary>A fold would replace the value that is being sent. It waits for up to about five seconds per part.</summary>
     private const byte FoldDelayTurns = 50;
 
     /// <summary>The values that have been sent to their end, with their length at that time.</summary>
@@ -126,6 +126,7 @@ internal sealed class ValueSender(KeyspaceData data)
                 : throw new StorageException("a large string keeps being replaced while it is sent");
         }
 
+        entry.FoldDelay = 0;
         return null;
     }
 }

@@ -37,6 +37,9 @@ public sealed class EditLawTests
             }
 
             Cell folded = Fold(cell, random.Next(2, 50));
+            (Cell late, Effect effect) = Draw(random, 45);
+            Cell edited = folded.Edited is null ? cell : Join(folded, late);
+            Assert.AreSequenceEqual(Read(edited), folded.Edited is null ? Read(cell) : effect([.. Read(cell)]));
             Cell further = Fold(folded, 50);
             foreach (Cell other in (Cell[])[folded, further, CellCodec.Read(Encode(folded)), Join(cell, folded)])
             {
@@ -63,11 +66,18 @@ public sealed class EditLawTests
         {
             // Every other one is a little late.
             cell = cell.Clone();
-            cell.Join(CellDelta.Edit(null, DotOf((2 * i) + (i % 2 * 9), 1), StringEdit.SetField(1000L * i, 1, 1)));
-            Assert.AreEqual(0x80, cell.Edited!.Value.Read(125 * i, (125 * i) + 1)[0]);
+            cell.Join(CellDelta.Edit(null, DotOf((2 * i) + (i % 2 * 9), 1), StringEdit.SetField(8L * i, 1, 1)));
+            Assert.AreEqual(0x80, cell.Edited!.Value.Read(i, i + 1)[0]);
         }
 
-        Assert.IsLessThan(8_000L * Count, GC.GetAllocatedBytesForCurrentThread() - before);
+        for (int stable = 100; stable < 2 * Count; stable += 100)
+        {
+            // Readers go on while a long log is folded in steps.
+            cell = Fold(cell, stable);
+            Assert.AreEqual(0x80, cell.Edited!.Value.Read(Count, Count + 1)[0]);
+        }
+
+        Assert.IsLessThan(10_000L * Count, GC.GetAllocatedBytesForCurrentThread() - before);
     }
 
     [TestMethod]

@@ -94,15 +94,18 @@ public sealed class LargeValueRepairTests : IAsyncDisposable
         AssertSmall(() => A.Run("SETBIT k 0 1"));
         await FollowAsync(B, A);
         await FollowAsync(_sites.C, A);
-        B.Cluster.StableThrough = static (_, now) => now;
-        B.Run("STRLEN k");
-        await B.Keyspace.TickAsync();
+        Assert.IsGreaterThan(2L * Length, A.Store.SizeBytes);
+        _sites.PullAll();
+        A.Advance(10);
+        A.Cluster.StableThrough = static (_, now) => now;
+        A.Run("STRLEN k");
+        await A.Keyspace.TickAsync();
 
         await UnloadAsync();
         _sites.AssertSame();
         _sites.AssertAll(Resp.Bulk(Large[1..9].ToUpperInvariant()), "GETRANGE k 1 8");
         _sites.AssertAll(Resp.Integer(1), "GETBIT k 0");
-        Assert.IsLessThan(Length * 3L / 2, B.Store.SizeBytes);
+        Assert.IsLessThan(Length * 3L / 2, A.Store.SizeBytes);
     }
 
     [TestMethod]
