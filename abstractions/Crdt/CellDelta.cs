@@ -156,7 +156,7 @@ public static class CellDelta
         Cell delta = current is { IsVisible: false } ? RemoveLeftovers(current) : new Cell();
         delta.AddSlot(
             current?.FindSlot(dot.Origin) is { IsPresent: true } own && !current.Shows(own)
-                ? CounterSlot.Add(null, dot, amount) with { Earlier = own.Worth, EarlierSince = own.Generation }
+                ? own.Restart(dot, amount)
                 : CounterSlot.Add(current?.FindSlot(dot.Origin), dot, amount),
             dot.Stamp);
         if (current is { Deadlines.Count: > 0, IsVisible: true, Life: { Deadline: not Cell.NoDeadline } life })

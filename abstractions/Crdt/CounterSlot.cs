@@ -23,11 +23,11 @@ namespace Marekvs.Abstractions.Crdt;
 public readonly record struct CounterSlot(
     Origin Origin, Stamp Generation, Stamp Updated, CounterSum Total, Stamp ResetAt, CounterSum ResetTotal)
 {
-    /// <summary>What the previous generation was worth when its TTL ended. It counts if a late renewal shows that it has
-    /// not, and goes with any reset or purge.</summary>
+    /// <summary>What the generations since the last purge were worth when their TTLs ended. It counts if a late renewal
+    /// shows that none has, and goes with any reset or purge.</summary>
     public CounterSum Earlier { get; init; }
 
-    /// <summary>That generation; zero if there is none.</summary>
+    /// <summary>The first of those generations; zero if there is none.</summary>
     public Stamp EarlierSince { get; init; }
 
     internal bool HasEarlier => EarlierSince != Stamp.Zero;
@@ -59,7 +59,9 @@ public readonly record struct CounterSlot(
         if (left.Generation != right.Generation)
         {
             (CounterSlot newer, CounterSlot older) = left.Generation > right.Generation ? (left, right) : (right, left);
-            return older.Generation == newer.EarlierSince && !older.IsPresent ? newer.WithoutEarlier() : newer;
+            bool keepsEarlier = older.Generation < newer.EarlierSince ||
+                (older.IsPresent && (older.Generation == newer.EarlierSince || older.EarlierSince == newer.EarlierSince));
+            return keepsEarlier ? newer : newer.WithoutEarlier();
         }
 
         CounterSlot newest = left.Updated >= right.Updated ? left : right;
@@ -70,6 +72,10 @@ public readonly record struct CounterSlot(
             ? joined with { Updated = joined.ResetAt, Total = joined.ResetTotal }
             : joined;
     }
+
+    /// <summary>The slot after an addition that finds it expired.</summary>
+    internal CounterSlot Restart(Dot dot, CounterSum delta) =>
+        Add(null, dot, delta) with { Earlier = Earlier + Worth, EarlierSince = HasEarlier ? EarlierSince : Generation };
 
     internal CounterSlot WithoutEarlier() => this with { Earlier = default, EarlierSince = Stamp.Zero };
 

@@ -10,9 +10,9 @@ internal static class MergeTable
     [
         new("Two pops", NeedsTwoCoordinators: true, static pair =>
             pair.First == pair.Second && pair.First is "LPOP k" or "ZPOPMIN k" ? [.. pair.Setup, pair.First] : null),
-        new("A delete and `SET XX` over another type", NeedsTwoCoordinators: false, static pair =>
-            pair.Setup is [string creation, ..] && !IsOfString(creation) && Beside(pair, "DEL k") is { } write &&
-            write.StartsWith("SET ", StringComparison.Ordinal) && write.Contains(" XX", StringComparison.Ordinal)
+        new("`SET XX` over another type and a delete or a new TTL", NeedsTwoCoordinators: false, static pair =>
+            pair.Setup is [string creation, ..] && !IsOfString(creation) &&
+            new[] { pair.Second, pair.First }.FirstOrDefault(IsSetXx) is { } write
                 ? [.. pair.Setup, write]
                 : null),
         new("`SET XX` and a later edit of a counter", NeedsTwoCoordinators: true, static pair =>
@@ -29,6 +29,8 @@ internal static class MergeTable
     /// <returns>The other command of a pair that has one of these; otherwise null.</returns>
     private static string? Beside(WritePair pair, params string[] commands) =>
         commands.Contains(pair.First) ? pair.Second : commands.Contains(pair.Second) ? pair.First : null;
+
+    private static bool IsSetXx(string command) => command.Split(' ') is ["SET", _, _, "XX", ..];
 
     private static bool IsOfString(string command) => command.Split(' ')[0] is "SET" or "INCRBY" or "PFADD";
 
