@@ -13,6 +13,10 @@ public abstract class KeyspaceCall
     /// <summary>The call's one frozen now, in unix milliseconds.</summary>
     public abstract long Now { get; }
 
+    /// <summary>The <see cref="Now"/> of the client's command. Unlike that, it is the same in all batches of a large copy.
+    /// </summary>
+    public virtual long StartedAt => Now;
+
     /// <summary>The time of day, in unix milliseconds. After the clock was set back it is behind <see cref="Now"/> for
     /// a while.</summary>
     public virtual long TimeOfDay => Now;

@@ -80,7 +80,7 @@ internal static class SketchRecords
         byte[] name = element.ToArray();
         if (name.Length >= IdBytes)
         {
-            BinaryPrimitives.WriteUInt64BigEndian(name, IdIn(name) + Hash((ulong)call.Now, call.Origin));
+            BinaryPrimitives.WriteUInt64BigEndian(name, IdIn(name) + Hash((ulong)call.StartedAt, call.Origin));
         }
 
         return name;

@@ -12,6 +12,7 @@ internal sealed class HiddenResult : ResultBuilder
     private readonly BuildCall _call;
     private readonly BuildKey _target;
     private readonly Origin _origin;
+    private readonly long _startedAt;
     private readonly List<StepWork> _batch = [];
     private readonly HashSet<ulong> _batchNames = [];
     private long _batchBytes;
@@ -22,6 +23,7 @@ internal sealed class HiddenResult : ResultBuilder
     public HiddenResult(BuildServices services, KeySteps steps, BuildCall call, BuildKey target)
     {
         (_services, _steps, _call, _target, _origin) = (services, steps, call, target, services.Context.Origin);
+        _startedAt = call.Now;
         Handle = new BuildKey(HiddenName.Of(KeyRole.Result, target.Name, new Dot(services.Context.Clock.Tick(), _origin)));
     }
 
@@ -199,6 +201,7 @@ internal sealed class HiddenResult : ResultBuilder
                 throw new KeyChangedException();
             }
 
+            call.BuildStartedAt = _startedAt;
             write(call, live);
             digest = call.DigestOf(live);
         });

@@ -97,6 +97,11 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
 
     public override long Now => _now;
 
+    public override long StartedAt => BuildStartedAt ?? _now;
+
+    /// <summary>Set in the steps of a build.</summary>
+    public long? BuildStartedAt { get; set; }
+
     public override long TimeOfDay => _moment.Day;
 
     public override bool IsOfMaster => _ticket is { IsOfMaster: true };
@@ -259,7 +264,7 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
     {
         Session = session;
         _swapped = null;
-        (Publication, CompletesDelete) = (null, false);
+        (Publication, CompletesDelete, BuildStartedAt) = (null, false, null);
         _leases.Begin();
         Footprint.KeepTo(ticket);
         Flushes.Truncate(0);

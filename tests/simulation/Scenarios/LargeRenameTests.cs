@@ -254,6 +254,24 @@ public sealed class LargeRenameTests
         cluster.Check();
     }
 
+    /// <summary>A copy gives the parts and pages of a sketch new IDs, which must agree across its batches.</summary>
+    [TestMethod]
+    [DataRow("COPY old new")]
+    [DataRow("RENAME old new")]
+    public void Filter_CopiedInBatchesOverTime_KeepsItsItems(string command)
+    {
+        using var cluster = new ScenarioCluster(Delivery.Stream, static options => options with { LargeKeyRecords = 1 });
+        cluster.Run(cluster.A, "BF.INSERT old CAPACITY 10000 ITEMS a b c");
+
+        SteppedClient client = new SteppedClient(cluster.A).Send(command);
+        cluster.WaitUntil(client.GoOnUntilBuilding, "the build starts");
+        cluster.Wait(1000);
+        cluster.WaitUntil(client.GoOn, "the command ends");
+
+        cluster.Agree();
+        cluster.Expect("BF.MEXISTS new a b c d", "1 1 1 0");
+    }
+
     [TestMethod]
     [DataRow("{t}a")]
     [DataRow("{t}b")]
