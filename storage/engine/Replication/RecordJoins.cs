@@ -68,7 +68,10 @@ internal sealed class RecordJoins(
         bool isElement = !isValue && data.Types.KindOf(record.Tag) is not null;
         if ((isValue || isElement) && entry.FirstDeadline <= stamp.UnixMilliseconds)
         {
-            EndLifeBefore(entry, record.Tag, RecordState.Read(record.Delta).Newest);
+            // A value that carries the key's deadline was written within its life, whatever its stamp.
+            RecordState delta = RecordState.Read(record.Delta);
+            bool carries = isValue && entry.Value.IsVisible && delta.Deadline == entry.Deadline;
+            EndLifeBefore(entry, record.Tag, carries ? Stamp.Zero : delta.Newest);
         }
 
         LifeBounds before = isElement ? default : KeyLives.BoundsOf(entry);
