@@ -583,17 +583,19 @@ public sealed partial class Cell
             _deadlines.Exists(entry => entry.IsLive && isWithin(entry.Stamp));
     }
 
-    /// <summary>Drops what belongs to ended lives, and the entry that has only marked the start of the next one.</summary>
+    /// <summary>Drops what belongs to ended lives, and the marker of the next one unless it overrides a TTL.</summary>
     public void Purge()
     {
         Stamp cut = Cut;
+        bool needsMarker = Life.Deadline == NoDeadline &&
+            _deadlines.Exists(entry => entry.IsLive && entry.Deadline != NoDeadline && entry.Reach > cut);
         PurgeEdits(cut);
         _dots.RemoveAll(dot => dot.IsLive && !Shows(dot, cut));
         _slots.RemoveAll(slot => slot.IsPresent && !Shows(slot, cut));
         DropEarlier(slot => slot.EarlierSince <= cut);
 
         _deadlines.RemoveAll(entry => entry.IsLive && (entry.Reach <= cut || entry.Stamp <= HiddenThrough ||
-            (entry.IsCarried && (entry.Stamp <= cut || entry.Deadline == NoDeadline))));
+            (entry.IsCarried && entry.Stamp <= cut) || (entry.IsMarker && !needsMarker)));
         (HiddenThrough, PreviousEnd) = (Stamp.Zero, Stamp.Zero);
     }
 

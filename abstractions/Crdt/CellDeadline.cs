@@ -28,6 +28,9 @@ public readonly record struct CellDeadline(Origin Origin, Stamp Stamp, long Dead
     /// <summary>The last stamp of the life. Stamps can be ahead of the clock, so it includes the entry's own.</summary>
     public Stamp End => Stamp.Max(Reach, Stamp);
 
+    /// <summary>Whether it only says that a life without a TTL has begun.</summary>
+    internal bool IsMarker => IsCarried && Deadline == Cell.NoDeadline;
+
     /// <summary>A life that begins after this stamp began after the deadline, and is another one.</summary>
     internal Stamp Reach => Stamp.Max(Since, Deadline == Cell.NoDeadline
         ? Stamp.Latest

@@ -88,7 +88,8 @@ public readonly record struct Life(Stamp Cut, Stamp Since, Stamp End, long Deadl
         set.Sort(BySince);
         foreach (CellDeadline entry in cell.DeadlineList)
         {
-            if ((entry.IsCarried || entry.KeptFrom != Stamp.Zero) && counts(entry) && entry.Stamp > cut && !TryOverride(entry, set))
+            if ((entry.IsCarried || entry.KeptFrom != Stamp.Zero) && counts(entry) && entry.Stamp > cut &&
+                !IsFalseStart(entry, cell) && !TryOverride(entry, set))
             {
                 entries[count++] = entry;
             }
@@ -97,6 +98,12 @@ public readonly record struct Life(Stamp Cut, Stamp Since, Stamp End, long Deadl
         entries[..count].Sort(BySince);
         return count;
     }
+
+    /// <summary>Whether an entry marks the start of a life, although another has carried the previous one beyond it.
+    /// </summary>
+    private static bool IsFalseStart(CellDeadline entry, Cell cell) => entry.IsMarker && cell.DeadlineList.Exists(
+        other => other is { IsLive: true, IsCarried: true, IsMarker: false } &&
+            other.Since <= cell.PreviousEnd && other.Stamp > cell.PreviousEnd && other.Reach >= entry.Stamp);
 
     /// <summary>Finds the first set entry that overrides a repeated one, and extends it back to the start of that.</summary>
     private static bool TryOverride(in CellDeadline repeated, Span<CellDeadline> set)

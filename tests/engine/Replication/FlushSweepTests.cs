@@ -17,7 +17,7 @@ public sealed class FlushSweepTests
     [DataRow("INCR {p}count", ":1\r\n")]
     [DataRow("SET {p}old again NX", "+OK\r\n")]
     [DataRow("BAG.NAMES {p}bag", OnlyNew)]
-    [DataRow("TTL {p}bag", ":-1\r\n")]
+    [DataRow("TTL {p}bag", ":100\r\n")]
     [DataRow("DBSIZE", ":1\r\n")]
     [DataRow("KEYS *", "*1\r\n$6\r\n{p}bag\r\n")]
     [DataRow("RANDOMKEY", "$6\r\n{p}bag\r\n")]

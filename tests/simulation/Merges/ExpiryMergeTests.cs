@@ -74,6 +74,8 @@ public sealed class ExpiryMergeTests
         new("a life of the other side revives no older one", "",
             "Y SADD k old; Y EXPIREAT k @50; X SADD k other; X EXPIREAT k @60",
             $"X SADD k x; X {Renew}; Y SADD k y; Y {Renew}", "set x y @900000"),
+        new("a late write that missed a shorter TTL brings its own", $"SADD k ann; {Renew}", "Y EXPIREAT k @100",
+            "X SADD k bob; Y SADD k eve", "set ann bob eve @900000"),
         new("an unseen TTL ends the older content", "SADD k ann", "X EXPIREAT k @100", "Y SADD k eve", "set eve"),
     ];
 
@@ -111,6 +113,8 @@ public sealed class ExpiryMergeTests
             "X DEL k; Y HINCRBY k f 1", "", "hash f=1@900000"),
         new("a hash is deleted and written", $"HSET k user ann; {Renew}", "X DEL k; Y HSET k seen 1", "",
             "hash seen=1 @900000"),
+        new("a set is created again, and written", $"SADD k ann; {Renew}", "X DEL k; X SADD k bob; Y SADD k eve", "",
+            "set bob eve"),
         new("a set is emptied and written", $"SADD k ann; {Renew}", "X SREM k ann; Y SADD k eve", "",
             "set eve @900000"),
         new("the later SET has a TTL", "", "X SET k a; Y SET k b EXAT @900000", "", "string b @900000"),

@@ -64,13 +64,13 @@ public sealed class CounterDeleteTests
     [TestMethod]
     [DataRow(false)]
     [DataRow(true)]
-    public void Write_ToAnExpiredKey_ResetsEveryCounter(bool isProlongedUnheard)
+    public void Write_ToAnExpiredKey_KeepsItsCountersOnlyIfRenewed(bool isRenewed)
     {
         using ScenarioCluster cluster = WithCounters();
         cluster.Run(cluster.A, "PEXPIRE z 60000");
         cluster.Agree();
         cluster.Cut(cluster.C);
-        cluster.Run(cluster.C, isProlongedUnheard ? "PERSIST z" : "EXISTS z");
+        cluster.Run(cluster.C, isRenewed ? "PERSIST z" : "EXISTS z");
         cluster.Wait(60_000);
 
         cluster.WaitUntil(new SteppedClient(cluster.A).Send("ZINCRBY z 1 8").GoOn, "the command ends");
@@ -79,7 +79,8 @@ public sealed class CounterDeleteTests
         cluster.Agree();
         cluster.Run(cluster.B, "ZINCRBY z 1 9");
         cluster.Agree();
-        cluster.Expect("ZRANGE z 0 -1 WITHSCORES", "8 1 9 1");
+        cluster.Expect("ZCARD z", isRenewed ? "600" : "2");
+        cluster.Expect("ZMSCORE z 8 9", isRenewed ? "9 10" : "1 1");
         cluster.Check();
     }
 

@@ -62,10 +62,10 @@ public sealed class JsonDocumentTests
         // Nothing is collected while C lacks these writes.
         cluster.Meet();
         cluster.Cut(cluster.C);
-        cluster.WaitUntil(() => ScenarioCluster.Answer(cluster.B, "EXISTS j") == "0" && Count(cluster.A, "j") == 1, "A and B have met");
+        cluster.WaitUntil(() => ScenarioCluster.Answer(cluster.B, "EXISTS j") == "0" && Count(cluster.A, "j") == 2, "A and B have met");
         cluster.A.Stop();
         cluster.Start(cluster.A);
-        Assert.AreEqual(1, Count(cluster.A, "j"));
+        Assert.AreEqual(2, Count(cluster.A, "j"), "the write and the TTL that it carries");
         foreach ((string command, string answer) in new[] { ("EXISTS j", "0"), ("DBSIZE", "0"), ("KEYS *", ""), ("TTL j", "-2"), ("DEL j", "0") })
         {
             Assert.AreEqual((answer, answer), (ScenarioCluster.Answer(cluster.A, command), ScenarioCluster.Answer(cluster.B, command)), command);
@@ -78,7 +78,9 @@ public sealed class JsonDocumentTests
         }
 
         cluster.Meet();
-        cluster.WaitUntil(() => cluster.Nodes.All(node => Count(node, "j") == 0), "the write is dropped");
+        cluster.WaitUntil(() => cluster.Nodes.All(node => Count(node, "j") == 1), "the write is dropped");
+        cluster.SkipTo(1010);
+        cluster.WaitUntil(() => cluster.Nodes.All(node => Count(node, "j") == 0), "the TTL has ended");
         cluster.Agree();
         cluster.Check();
     }
