@@ -241,6 +241,21 @@ internal sealed record SimulationOptions
         };
     }
 
+    /// <summary>Network partitions and TTLs last for days.</summary>
+    public static SimulationOptions WithLongPartitions(int seed)
+    {
+        SimulationOptions options = From(seed);
+        return options with
+        {
+            Families = Workload.Lasting,
+            HasLongPartitions = true,
+            StoresEveryTombstone = seed % 4 == 0,
+
+            // A journal can deliver an expired value that its writer has purged. Only later rounds of repair remove it.
+            SettleMilliseconds = 3 * options.SettleMilliseconds,
+        };
+    }
+
     /// <summary>Repair lists one key per page.</summary>
     public static SimulationOptions WithPagedKeyLists(int seed)
     {

@@ -22,7 +22,7 @@ public sealed class SimulationTests
     private static readonly string SeedsAtLeast = TestSize.Of("2", "24", whenLong: "300");
     private static readonly string AloneSeeds = TestSize.Of("2", "6", whenLong: "50");
     private static readonly string ScriptSeeds = TestSize.Of("2", "20", whenLong: "200");
-    private static readonly string NewcomerSeeds = TestSize.Of("8", whenLong: "60");
+    private static readonly string NewcomerSeeds = TestSize.Of("7-14", whenLong: "60");
     private static readonly int FamilySeeds = TestSize.Of(1, 5, whenLong: 20);
     private static readonly int StreamSeeds = TestSize.Of(1, 6, whenLong: 50);
     private static readonly int ProducerSeeds = TestSize.Of(2, 10, whenLong: 60);
@@ -52,12 +52,7 @@ public sealed class SimulationTests
         ["stored-deletes"] = static seed => (seed % 2 == 0 ? SimulationOptions.WithNewcomers(seed) : SimulationOptions.From(seed)) with { PendingDeleteBytesMax = 0 },
         ["stored-expiry"] = static seed =>
             SimulationOptions.From(seed) with { Families = Workload.Expiring, StoresEveryTombstone = true, IsCold = true, PromotesCollections = true, CheckpointMilliseconds = 100 },
-        ["days"] = static seed => SimulationOptions.From(seed) with
-        {
-            Families = Workload.Lasting,
-            HasLongPartitions = true,
-            StoresEveryTombstone = seed % 4 == 0,
-        },
+        ["days"] = SimulationOptions.WithLongPartitions,
         ["stored-tombstones"] = static seed => SimulationOptions.From(seed) with
         {
             StoresEveryTombstone = true,

@@ -46,7 +46,9 @@ internal sealed class SessionFamily() : Family("session")
     {
         Operation[] renewals = [.. oracle.Operations.Where(o => o.Kind == OperationKind.Write && o.Key == key)];
         long end = long.Parse(node.Run("PEXPIRETIME", key).AsSpan(1), CultureInfo.InvariantCulture);
-        if (end == -1 || (end > 0 && !Array.Exists(renewals, renewal => renewal.Amount == end)))
+
+        // A node whose clock was set back shifts the times that it is given.
+        if (end == -1 || (end > 0 && !Array.Exists(renewals, renewal => Math.Abs(renewal.Amount - end) < SkewMilliseconds)))
         {
             return $"{key} ends at {end}, which no renewal set";
         }
