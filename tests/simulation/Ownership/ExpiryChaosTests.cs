@@ -133,7 +133,7 @@ public sealed class ExpiryChaosTests
                 }
 
                 // Where every copy is built in batches, the streams have several times as many entries.
-                _cluster.Run(_cluster.Options.LargeKeyRecords is null ? 300 : 1500);
+                _cluster.Run(_cluster.Options.LargeKeyRecords is null ? 300 : 2500);
                 Disturb(node, areAllUp: nodes.Count == _cluster.Nodes.Count);
             }
 
