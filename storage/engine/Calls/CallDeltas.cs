@@ -475,7 +475,7 @@ internal sealed class CallDeltas(CausalContext context, CallEffects effects)
 
     /// <summary>Whether a write has to repeat a deadline: for peers, or because stamps are ahead of the clock, so that a
     /// replay would take it for a write after that deadline.</summary>
-    private bool MustCarry(long deadline) =>
+    public bool MustCarry(long deadline) =>
         deadline != Cell.NoDeadline && (!context.Cluster.IsAlone || deadline <= Dot.Stamp.UnixMilliseconds);
 
     private static bool KeepsOrder(KeyEntry entry, RecordKind kind) =>

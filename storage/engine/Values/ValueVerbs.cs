@@ -40,7 +40,7 @@ internal sealed class ValueVerbs(CallDeltas deltas, CallEffects effects)
     {
         ref RecordState old = ref entry.Value;
         deltas.RenewStamp(old);
-        if (old.Cell is { Deadlines: [], IsHiding: false } cell &&
+        if (old.Cell is { IsHiding: false } cell && !deltas.MustCarry(old.Deadline) &&
             cell.FindSlot(deltas.Dot.Origin) is { IsPresent: true, EarlierSince.Value: 0 } current)
         {
             // A counter beside other things, in which this node already counts: in place, without an object.
