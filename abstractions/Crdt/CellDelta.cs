@@ -159,11 +159,7 @@ public static class CellDelta
                 ? own.Restart(dot, amount)
                 : CounterSlot.Add(current?.FindSlot(dot.Origin), dot, amount),
             dot.Stamp);
-        if (current is { Deadlines.Count: > 0, IsVisible: true, Life: { Deadline: not Cell.NoDeadline } life })
-        {
-            delta.AddDeadline(life.EntryOf(dot, life.Deadline) with { IsCarried = true });
-        }
-
+        CarryDeadline(delta, current, dot);
         return delta;
     }
 
@@ -175,11 +171,7 @@ public static class CellDelta
     {
         Cell delta = current is { IsVisible: false } ? RemoveLeftovers(current) : new Cell();
         delta.SetEdits(EditLog.Empty.Add(new LoggedEdit(dot, edit.Encode())));
-        if (current is { Deadlines.Count: > 0, IsVisible: true, Life: { Deadline: not Cell.NoDeadline } life })
-        {
-            delta.AddDeadline(life.EntryOf(dot, life.Deadline) with { IsCarried = true });
-        }
-
+        CarryDeadline(delta, current, dot);
         return delta;
     }
 
@@ -252,5 +244,13 @@ public static class CellDelta
         var delta = new Cell();
         delta.DotList.Add(newest with { State = DotState.Added, Payload = added });
         return delta;
+    }
+
+    private static void CarryDeadline(Cell delta, Cell? current, Dot dot)
+    {
+        if (current is { Deadlines.Count: > 0, IsVisible: true, Life: { Deadline: not Cell.NoDeadline } life })
+        {
+            delta.AddDeadline(life.EntryOf(dot, life.Deadline) with { IsCarried = true });
+        }
     }
 }
