@@ -14,6 +14,15 @@ public interface IMessageRelay
     /// <param name="isListening">Whether anyone listens now.</param>
     void Listen(SubscriptionKind kind, byte[] name, bool isListening);
 
+    /// <summary>Completes when the connected nodes of the region know of a subscription that was passed to <see cref="Listen"/>, or
+    /// after a short timeout. It never fails.</summary>
+    /// <param name="kind">The kind of subscription.</param>
+    /// <param name="name">The channel or pattern.</param>
+    Task WhenAnnounced(SubscriptionKind kind, byte[] name) => Task.CompletedTask;
+
+    /// <summary>The same for the key events that this node needs for keyspace notifications and tracking, as now configured.</summary>
+    Task WhenKeyEventsAnnounced() => Task.CompletedTask;
+
     /// <summary>A client of this node has published a message. Calls about one channel come in the order in which this
     /// node's own clients get the messages.</summary>
     /// <param name="kind">Channel or shard.</param>

@@ -18,4 +18,11 @@ public interface IPushTarget
     /// <summary>Its subscriptions have changed: what its own command writes from now on comes after all that was pushed
     /// so far. Called by its own commands, and when it ends.</summary>
     void OnSubscriptionsChanged();
+
+    /// <summary>Holds its replies and pushes until other nodes know of a subscription. Further subscriptions in a pipeline
+    /// run meanwhile, and share the wait. Called by its own commands.</summary>
+    /// <param name="announced">Completes soon, and never fails.</param>
+    void HoldOutput(Task announced)
+    {
+    }
 }

@@ -87,6 +87,8 @@ public sealed class MessageHub
             return false;
         }
 
+        // Before the first message can be pushed, or it would precede the confirmation.
+        target.OnSubscriptionsChanged();
         if (kind == SubscriptionKind.Pattern)
         {
             _patterns.Add(kept, target);
@@ -96,8 +98,16 @@ public sealed class MessageHub
             StripeOf(kind, name).Add(kept, target);
         }
 
-        target.OnSubscriptionsChanged();
+        target.HoldOutput(Relay?.WhenAnnounced(kind, kept) ?? Task.CompletedTask);
         return true;
+    }
+
+    /// <summary>Holds a connection's output until other nodes send the key events that its command has enabled.</summary>
+    /// <param name="target">The connection.</param>
+    public void AnnounceKeyEvents(IPushTarget target)
+    {
+        ArgumentNullException.ThrowIfNull(target);
+        target.HoldOutput(Relay?.WhenKeyEventsAnnounced() ?? Task.CompletedTask);
     }
 
     /// <summary>Ends a subscription; every message so far has been pushed.</summary>

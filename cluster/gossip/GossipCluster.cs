@@ -96,6 +96,10 @@ internal sealed class GossipCluster : ICluster, IMessageRelay, ICommandRouter, I
     public void Listen(SubscriptionKind kind, byte[] name, bool isListening) =>
         _replication.Relay.Listen(kind, name, isListening);
 
+    public Task WhenAnnounced(SubscriptionKind kind, byte[] name) => _replication.Relay.WhenAnnounced(kind, name);
+
+    public Task WhenKeyEventsAnnounced() => _replication.Relay.WhenKeyEventsAnnounced();
+
     public void Publish(SubscriptionKind kind, ReadOnlySpan<byte> channel, ReadOnlySpan<byte> message) =>
         _replication.Relay.Publish(kind, channel, message);
 

@@ -110,7 +110,7 @@ internal sealed class Dispatcher
         (_clients.Pause.Holds(entry.Spec) && !(session.IsReplica && entry.Spec.Name == "REPLCONF")) ||
         _transactions.IsHeld(session, entry);
 
-    /// <summary>Runs a command that was held by a pause, or deferred.</summary>
+    /// <summary>Runs a command that was held by a pause or a subscription, or deferred.</summary>
     /// <param name="session">Who sent it.</param>
     /// <param name="args">The command.</param>
     public Step Release(Session session, CommandArgs args) => Start(session, session.LastCommand!, args, behind: default);
@@ -435,6 +435,12 @@ internal sealed class Dispatcher
         if (IsHeld(session, entry))
         {
             return Step.Held;
+        }
+
+        // The command may cause a message, as a request does that is pipelined behind the subscription to its reply.
+        if (!session.Announced.IsCompleted && !entry.Spec.Has(CommandFlags.AllowedWhenSubscribed))
+        {
+            return Step.AfterSend;
         }
 
         if ((session.Flags & SessionFlags.Queues) == 0 ||

@@ -18,6 +18,9 @@ internal enum Step
     /// <summary>There is no memory for the reply of a read: dispatch it again when it has its turn.</summary>
     Deferred,
 
+    /// <summary>Other nodes do not know of an earlier subscription yet: send its confirmation, then dispatch the command again.</summary>
+    AfterSend,
+
     /// <summary>Replies have piled up, or one comes later: send them, then go on.</summary>
     Send,
 

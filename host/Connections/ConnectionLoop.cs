@@ -39,7 +39,7 @@ internal sealed class ConnectionLoop
     // The last pipeline took a glance. If the next does too, its keys are fetched while the owners are at work.
     private bool _hasGlanced;
 
-    // Next: none. Parked, Away, Held or Deferred: the reader's last command has not ended.
+    // Next: none. Parked, Away, Held, Deferred or AfterSend: the reader's last command has not ended.
     private Step _unfinished = Step.Next;
 
     /// <summary>Creates the loop of a session.</summary>
@@ -283,7 +283,7 @@ internal sealed class ConnectionLoop
             step = RunSegment(_input.Segment.Span);
         }
 
-        if (step is Step.Parked or Step.Away or Step.Held or Step.Deferred)
+        if (step is Step.Parked or Step.Away or Step.Held or Step.Deferred or Step.AfterSend)
         {
             _unfinished = step;
         }
@@ -414,7 +414,7 @@ internal sealed class ConnectionLoop
     {
         if (_buffers.IsRequestQueued && !(step == Step.Next && _buffers.KeepsTurnForTransaction))
         {
-            _buffers.NoteRequestReceived(staysAdmitted: step == Step.Held || EndsSoon(step));
+            _buffers.NoteRequestReceived(staysAdmitted: step is Step.Held or Step.AfterSend || EndsSoon(step));
         }
     }
 
@@ -504,6 +504,12 @@ internal sealed class ConnectionLoop
             _buffers.Count(_unfinished);
             byte[] reply = await late;
             _session.Writer.Raw(reply);
+        }
+
+        if (!_session.Announced.IsCompleted)
+        {
+            _buffers.Count(_unfinished);
+            await _session.Announced;
         }
 
         if (_session.Writer.Length == 0 && _session.Pushes.Bytes == 0)

@@ -31,6 +31,7 @@ internal sealed class Session : IRoutedSession, IClientSession, IThreadPoolWorkI
     private readonly ConnectionContext _connection;
     private volatile int _flags;
     private ulong _redactedArguments;
+    private Task? _lastAnnouncement;
     private int _wait;
     private int _wakeQueued;
     private volatile TaskCompletionSource? _replica;
@@ -253,6 +254,9 @@ internal sealed class Session : IRoutedSession, IClientSession, IThreadPoolWorkI
 
     /// <summary>Since when the soft output limit has been exceeded, as a timestamp; 0 when it is not.</summary>
     public long OverSoftLimitSince { get; set; }
+
+    /// <summary>Completes when other nodes know of its subscriptions. No output is sent before.</summary>
+    public Task Announced { get; private set; } = Task.CompletedTask;
 
     private Task<byte[]>? LateReply { get; set; }
 
@@ -494,6 +498,16 @@ internal sealed class Session : IRoutedSession, IClientSession, IThreadPoolWorkI
         {
             // Within a transaction the reply is an array, in the middle of which nothing else may come.
             TakePushes();
+        }
+    }
+
+    /// <inheritdoc/>
+    public void HoldOutput(Task announced)
+    {
+        if (!announced.IsCompleted && announced != _lastAnnouncement)
+        {
+            _lastAnnouncement = announced;
+            Announced = Announced.IsCompleted ? announced : Task.WhenAll(Announced, announced);
         }
     }
 

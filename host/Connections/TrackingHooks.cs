@@ -22,6 +22,11 @@ internal sealed class TrackingHooks : KeyspaceObserver
             session.Flags ^= SessionFlags.Tracks;
             IsWatching = Interlocked.Add(ref _count, isOn ? 1 : -1) > 0;
         }
+
+        if (isOn)
+        {
+            session.Clients.Messages.AnnounceKeyEvents(session);
+        }
     }
 
     public void Stop(Session session)

@@ -1,11 +1,12 @@
 using System.Text;
 using Marekvs.Abstractions.Commands;
+using Marekvs.Abstractions.Messaging;
 using Marekvs.Abstractions.Services;
 
 namespace Marekvs.Modules.Server;
 
 /// <summary>CONFIG and its subcommands.</summary>
-internal sealed class ConfigCommands(IRuntimeConfig config, IConfigEditor editor, Action resetStatistics)
+internal sealed class ConfigCommands(IRuntimeConfig config, IConfigEditor editor, MessageHub messages, Action resetStatistics)
 {
     public Reply Get(in CommandCall call)
     {
@@ -47,7 +48,13 @@ internal sealed class ConfigCommands(IRuntimeConfig config, IConfigEditor editor
             values.Add((Encoding.UTF8.GetString(call.Args[i]), call.Args[i + 1].ToArray()));
         }
 
-        return Answer(editor.Set(values));
+        string? error = editor.Set(values);
+        if (error is null && values.Exists(static value => value.Name.Equals("notify-keyspace-events", StringComparison.OrdinalIgnoreCase)))
+        {
+            messages.AnnounceKeyEvents(call.Session);
+        }
+
+        return Answer(error);
     }
 
     public Reply Rewrite(in CommandCall call) => Answer(editor.Rewrite());

@@ -1,4 +1,5 @@
 using Marekvs.Abstractions.Commands;
+using Marekvs.Abstractions.Messaging;
 using Marekvs.Abstractions.Modules;
 using Marekvs.Abstractions.Services;
 using static Marekvs.Abstractions.Commands.CommandFlags;
@@ -9,8 +10,8 @@ namespace Marekvs.Modules.Server;
 /// <summary>The commands about the node itself, except INFO.</summary>
 public sealed class ServerModule(
     InfoModule info, ICommandCatalog catalog, IRuntimeConfig config, IConfigEditor editor, INodeState state, INodeShutdown shutdown,
-    IClusterTopology cluster, IDatabaseSwaps swaps, ICheckpoints checkpoints, IWriteProgress writes, ILoadedExtensions extensions, TimeProvider time)
-    : IModule
+    IClusterTopology cluster, IDatabaseSwaps swaps, ICheckpoints checkpoints, IWriteProgress writes, ILoadedExtensions extensions,
+    MessageHub messages, TimeProvider time) : IModule
 {
     private const CommandFlags Anywhere = Loading | Stale;
     private const CommandFlags Operator = Admin | NoScript;
@@ -18,7 +19,7 @@ public sealed class ServerModule(
     private const string Varying = "nondeterministic_output";
 
     private readonly CommandQueries _queries = new(catalog);
-    private readonly ConfigCommands _config = new(config, editor, info.ResetStatistics);
+    private readonly ConfigCommands _config = new(config, editor, messages, info.ResetStatistics);
     private readonly ServerCommands _server = new(state, shutdown, cluster, swaps, extensions, time);
 
     public string Name => "server";

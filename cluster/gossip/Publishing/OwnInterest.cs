@@ -9,14 +9,15 @@ namespace Marekvs.Cluster.Gossip.Publishing;
 /// waits for a message must get it; what has ended is told some time later and all together, for it costs only a message
 /// that nobody waits for. Any thread changes it, one tells.
 /// </summary>
-internal sealed class OwnInterest
+/// <param name="rounds">Acknowledges what is new.</param>
+internal sealed class OwnInterest(AnnouncementRounds rounds)
 {
     /// <summary>Time between two times that everything is told because something has ended.</summary>
     public const long ResendMilliseconds = 1000;
 
     private readonly Lock _lock = new();
-    private readonly Dictionary<ulong, int> _hashes = [];
-    private readonly Dictionary<byte[], int> _prefixes = new(BytesComparer.Instance);
+    private readonly Dictionary<ulong, Use> _hashes = [];
+    private readonly Dictionary<byte[], Use> _prefixes = new(BytesComparer.Instance);
     private readonly HashSet<ulong> _newHashes = [];
     private readonly HashSet<byte[]> _newPrefixes = new(BytesComparer.Instance);
     private int _sentHashes;
@@ -24,6 +25,8 @@ internal sealed class OwnInterest
     private InterestFilter? _sentFilter;
     private bool _hasEnded;
     private long _sentAllAt;
+
+    public AnnouncementRounds Rounds => rounds;
 
     /// <summary>Channels and patterns of which the others may be told.</summary>
     public int Count
@@ -45,6 +48,18 @@ internal sealed class OwnInterest
             _hasEnded |= kind == SubscriptionKind.Pattern
                 ? Change(_prefixes, _newPrefixes, PatternPrefix.Of(name), isListening)
                 : Change(_hashes, _newHashes, ChannelHash.Of(kind, name), isListening);
+        }
+    }
+
+    /// <inheritdoc cref="IMessageRelay.WhenAnnounced"/>
+    public Task WhenAnnounced(SubscriptionKind kind, byte[] name)
+    {
+        lock (_lock)
+        {
+            Use use = kind == SubscriptionKind.Pattern
+                ? _prefixes.GetValueOrDefault(PatternPrefix.Of(name))
+                : _hashes.GetValueOrDefault(ChannelHash.Of(kind, name));
+            return use.Announced ?? Task.CompletedTask;
         }
     }
 
@@ -113,14 +128,14 @@ internal sealed class OwnInterest
     }
 
     /// <returns>Whether what was told is no longer so.</returns>
-    private static bool Change<T>(Dictionary<T, int> counts, HashSet<T> fresh, T what, bool isListening)
+    private bool Change<T>(Dictionary<T, Use> uses, HashSet<T> fresh, T what, bool isListening)
         where T : notnull
     {
-        int before = counts.GetValueOrDefault(what);
+        Use before = uses.GetValueOrDefault(what);
         if (isListening)
         {
-            counts[what] = before + 1;
-            if (before == 0)
+            uses[what] = new Use(before.Count + 1, before.Announced ?? rounds.Join());
+            if (before.Count == 0)
             {
                 fresh.Add(what);
             }
@@ -128,13 +143,16 @@ internal sealed class OwnInterest
             return false;
         }
 
-        if (before > 1)
+        if (before.Count > 1)
         {
-            counts[what] = before - 1;
+            uses[what] = before with { Count = before.Count - 1 };
             return false;
         }
 
-        counts.Remove(what);
-        return !fresh.Remove(what) && before == 1;
+        uses.Remove(what);
+        return !fresh.Remove(what) && before.Count == 1;
     }
+
+    /// <summary>The number of names with one hash or prefix, and the round that announces it.</summary>
+    private readonly record struct Use(int Count, Task? Announced);
 }

@@ -28,7 +28,7 @@ internal sealed class Publication(
 {
     private const long BytesPerTurn = 4 * 1024 * 1024;
 
-    private readonly OwnInterest _own = new();
+    private readonly OwnInterest _own = new(new AnnouncementRounds(outbox, hasWork));
     private readonly Outbound _outbound = new(budget, hasWork);
     private readonly BestEffortSender _sender = new(MessageKind.Published, outbox) { Room = room };
     private readonly SortedDictionary<ushort, PeerInterest> _peers = [];
@@ -36,6 +36,11 @@ internal sealed class Publication(
     private PeerInterest[] _told = [];
     private bool _mustTellAll;
     private long _received;
+
+    public AnnouncementRounds Rounds => _own.Rounds;
+
+    /// <summary>Whether other nodes send this one key events, as they do in a sharded region. Any thread may call it.</summary>
+    public Func<bool> ReceivesKeyEvents { get; init; } = static () => false;
 
     /// <summary>What INFO and the metrics show.</summary>
     public IEnumerable<ClusterFigure> Figures =>
@@ -51,6 +56,20 @@ internal sealed class Publication(
     {
         _own.Change(kind, name, isListening);
         hasWork();
+    }
+
+    public Task WhenAnnounced(SubscriptionKind kind, byte[] name) => _own.WhenAnnounced(kind, name);
+
+    public Task WhenKeyEventsAnnounced()
+    {
+        if (!ReceivesKeyEvents())
+        {
+            return Task.CompletedTask;
+        }
+
+        Task announced = Rounds.Join();
+        hasWork();
+        return announced;
     }
 
     public void Publish(SubscriptionKind kind, ReadOnlySpan<byte> channel, ReadOnlySpan<byte> message) =>
@@ -69,22 +88,22 @@ internal sealed class Publication(
         return nodes;
     }
 
-    public bool Takes(MessageKind kind) => kind is >= MessageKind.Interest and <= MessageKind.Published;
+    public bool Takes(MessageKind kind) => kind is >= MessageKind.Interest and <= MessageKind.AnnouncedAck;
 
-    public void Follow(ClusterView view, long now)
-    {
-    }
+    public void Follow(ClusterView view, long now) => Rounds.Follow(view);
 
     public void Connect(ushort node, long now)
     {
         _peers[node] = new PeerInterest();
         _mustTellAll = true;
+        Rounds.Connect(node);
         SumUp();
     }
 
     public void Disconnect(ushort node)
     {
         _peers.Remove(node);
+        Rounds.Disconnect(node);
         SumUp();
     }
 
@@ -98,6 +117,9 @@ internal sealed class Publication(
                 break;
             case MessageKind.MoreInterest:
                 Add(_peers[node], InterestMessage.Decode(message));
+                break;
+            case MessageKind.Announced or MessageKind.AnnouncedAck:
+                Rounds.Receive(node, message);
                 break;
             default:
                 Deliver(message);
@@ -116,6 +138,7 @@ internal sealed class Publication(
             }
         }
 
+        Rounds.Tick(now);
         SendPublished();
     }
 

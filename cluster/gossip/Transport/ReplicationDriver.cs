@@ -123,7 +123,7 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
         };
         _absences = new AbsenceFile(context.Directory, _complaints);
         _replicator.Stability.Restore(_absences.Load(isCurrent: identity.Current.Stage == AffiliationStage.Member));
-        _publication = new Publication(context.Messages, outbox, _budget, NotificationRoom, Wake);
+        _publication = new Publication(context.Messages, outbox, _budget, NotificationRoom, Wake) { ReceivesKeyEvents = () => _keeper.IsPartial };
         _routed = new RoutedTraffic(context.Replica.Origin.Node, context.Executor, new RoutingOptions { Budget = _budget }, _replicator, outbox, Wake);
         _routed.Protocol.Unsent.Backlog = Backlog;
         _acknowledgements = new JournalAcknowledgements(() => _members?.View, Wake);
@@ -338,6 +338,7 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
             _thread.Join();
         }
 
+        _publication.Rounds.Stop();
         await _mesh.DisposeAsync();
     }
 
@@ -466,7 +467,8 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
 
         // Where partitions move, each step waits for what the others say.
         bool isQuiet = !_keeper.TracksHoldings && Now - _busyAt >= QuietAfter;
-        return _replicator.AwaitsDisk ? WatchfulMilliseconds : isQuiet ? QuietMilliseconds : IdleMilliseconds;
+        bool hasTimers = _replicator.AwaitsDisk || _publication.Rounds.IsAwaited;
+        return hasTimers ? WatchfulMilliseconds : isQuiet ? QuietMilliseconds : IdleMilliseconds;
     }
 
     private void TakeAll(MeshEvent happened)

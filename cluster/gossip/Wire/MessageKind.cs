@@ -114,6 +114,12 @@ internal enum MessageKind : byte
     /// <summary>Messages that clients of the sender have published.</summary>
     Published = 52,
 
+    /// <summary>Asks the receiver to acknowledge the subscriptions announced so far.</summary>
+    Announced = 53,
+
+    /// <summary>That acknowledgement.</summary>
+    AnnouncedAck = 54,
+
     /// <summary>What the sender's clock shows.</summary>
     Clock = 60,
 

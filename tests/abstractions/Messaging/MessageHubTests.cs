@@ -40,6 +40,17 @@ public sealed class MessageHubTests
     }
 
     [TestMethod]
+    public void Message_NeverPrecedesTheConfirmation()
+    {
+        var hub = new MessageHub();
+
+        // What is pushed until then is sent before the confirmation.
+        var target = new Target { Changed = () => hub.Publish(SubscriptionKind.Channel, "a"u8, "x"u8) };
+        hub.Subscribe(target, SubscriptionKind.Channel, "a"u8);
+        Assert.IsEmpty(target.Messages);
+    }
+
+    [TestMethod]
     public void Push_Refused_IsNotCounted()
     {
         var hub = new MessageHub();
@@ -108,6 +119,8 @@ public sealed class MessageHubTests
 
         public bool IsClosing { get; init; }
 
+        public Action? Changed { get; init; }
+
         public List<string> Messages { get; } = [];
 
         public bool Push(ReadOnlySpan<byte> bytes)
@@ -117,9 +130,7 @@ public sealed class MessageHubTests
             return !IsClosing;
         }
 
-        public void OnSubscriptionsChanged()
-        {
-        }
+        public void OnSubscriptionsChanged() => Changed?.Invoke();
     }
 
     private sealed class Relay : IMessageRelay

@@ -209,6 +209,8 @@ internal sealed class MessageSamples(Node sender, Node receiver)
                 return new InterestMessage([], filter, ["news:"u8.ToArray()]).Encode(kind);
             case MessageKind.MoreInterest:
                 return new InterestMessage([1, 2, 3], null, [[]]).Encode(kind);
+            case MessageKind.Announced or MessageKind.AnnouncedAck:
+                return AnnouncementRounds.Write(kind, round: 1);
             case MessageKind.Published:
                 _message.WriteByte((byte)kind);
                 _message.WriteBytes(PublishedMessages.Encode(SubscriptionKind.Channel, 1, "news"u8, "m"u8).Bytes);

@@ -22,7 +22,7 @@ public sealed class PublishTests
         pattern.Call("PSUBSCRIBE", "n*");
         shard.Call("SSUBSCRIBE", "news");
 
-        // A node tells of its listeners in the order in which they came, so the pattern is known with the shard channel.
+        // The nodes may not be connected yet. They announce subscriptions in order, so the pattern is known with the shard channel.
         using RespClient publisher = cluster.Nodes[0].Connect();
         await cluster.WaitAsync("the first node knows of the listeners", _ =>
             publisher.Call("PUBLISH", "news", "x").Integer == 1 && publisher.Call("SPUBLISH", "news", "x").Integer == 1);

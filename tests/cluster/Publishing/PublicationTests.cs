@@ -206,8 +206,9 @@ public sealed class PublicationTests
         Assert.AreEqual(before + 1, _a.Woken);
         _b.Subscribe(SubscriptionKind.Channel, "d");
         Run();
+        before = _a.Woken;
         _a.Publish("d", "m");
-        Assert.AreEqual(before + 2, _a.Woken);
+        Assert.AreEqual(before + 1, _a.Woken);
     }
 
     [TestMethod]

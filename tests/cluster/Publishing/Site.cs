@@ -30,6 +30,12 @@ internal sealed class Site
     /// <summary>Bytes that wait for every peer.</summary>
     public long Backlog { get; set; }
 
+    /// <summary>Whether it neither reads nor sends.</summary>
+    public bool IsHung { get; set; }
+
+    /// <summary>Messages that it has not read yet.</summary>
+    public Queue<(ushort From, byte[] Bytes)> Inbox { get; } = new();
+
     public int Woken { get; private set; }
 
     /// <summary>Messages sent to others so far, by kind.</summary>
@@ -56,15 +62,19 @@ internal sealed class Site
         while (!isQuiet)
         {
             isQuiet = true;
-            foreach (Site site in sites)
+            foreach (Site site in sites.Where(site => !site.IsHung))
             {
+                while (site.Inbox.TryDequeue(out (ushort From, byte[] Bytes) message))
+                {
+                    Assert.IsNull(site.Conversations.Receive(message.From, message.Bytes, now));
+                }
+
                 site.Conversations.Tick(now);
                 while (site.Outbox.TryDequeue(out Outgoing outgoing))
                 {
                     isQuiet = false;
                     site.Sent.Add((MessageKind)outgoing.Bytes[0]);
-                    Site receiver = sites.Single(s => s.Number == outgoing.Node);
-                    Assert.IsNull(receiver.Conversations.Receive(site.Number, outgoing.Bytes, now));
+                    sites.Single(s => s.Number == outgoing.Node).Inbox.Enqueue((site.Number, outgoing.Bytes));
                 }
             }
         }
@@ -84,6 +94,10 @@ internal sealed class Site
 
     internal sealed class Client : IPushTarget
     {
+        private readonly HashSet<Task> _announcements = [];
+
+        public bool IsConfirmed => _announcements.All(announced => announced.IsCompleted);
+
         public Subscriptions Subscriptions { get; } = new();
 
         public int ProtocolVersion => 2;
@@ -96,6 +110,8 @@ internal sealed class Site
             Messages.Add(Encoding.UTF8.GetString(bytes).Split("\r\n")[^2]);
             return true;
         }
+
+        public void HoldOutput(Task announced) => _announcements.Add(announced);
 
         public void OnSubscriptionsChanged()
         {
