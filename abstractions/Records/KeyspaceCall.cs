@@ -62,6 +62,23 @@ public abstract class KeyspaceCall
     /// <see cref="ArrivedThrough"/> may have grown.</summary>
     public abstract void AwaitArrivals();
 
+    /// <summary>Whether another region is connected, and readers hold back what it may still precede.</summary>
+    public virtual bool AwaitsRegions => false;
+
+    /// <summary>The timestamps up to which the call's keys have all writes of the nodes in some other regions. Disconnected and
+    /// slow nodes are left out. A node may be listed more than once, and its earliest timestamp counts.</summary>
+    /// <param name="writers">Origins whose regions are meant. Those of this region are ignored.</param>
+    public virtual IReadOnlyList<Dot> ProgressOfRegions(IReadOnlyList<Origin> writers) => [];
+
+    /// <summary>Makes <see cref="ProgressOfRegions"/> advance promptly for the next few seconds. It does not wait.</summary>
+    public virtual void PollRegions()
+    {
+    }
+
+    /// <summary>Whether a write to one of the call's keys was made by this call, or earlier in its transaction or script.</summary>
+    /// <param name="dot">The write.</param>
+    public virtual bool HasWritten(Dot dot) => false;
+
     /// <summary>A call that goes on to answer <see cref="Commands.Reply.WaitForKeys"/> also runs again after a while,
     /// for time alone may bring what it waits for. Of several whiles the shortest counts.</summary>
     /// <param name="milliseconds">From now; more than 0.</param>

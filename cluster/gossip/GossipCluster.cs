@@ -91,6 +91,8 @@ internal sealed class GossipCluster : ICluster, IMessageRelay, ICommandRouter, I
 
     public IReadOnlyList<Origin> ConnectedWriters => _replication.ConnectedWriters;
 
+    public IRegionProgress RegionProgress => _replication.RegionProgress;
+
     public bool IsActive(ushort partition, Origin origin) => _replication.IsActive(partition, origin);
 
     public void Listen(SubscriptionKind kind, byte[] name, bool isListening) =>

@@ -100,6 +100,15 @@ internal sealed class EntryWalk
         return walk.MoveNext() ? walk.Id : StreamId.Zero;
     }
 
+    /// <summary>The ID of an origin's newest entry, zero when there is none.</summary>
+    internal static StreamId NewestIdOf(Key key, uint origin)
+    {
+        byte[] name = new byte[StreamRecords.EntryNameBytes];
+        ElementCursor last = key.Scan(StreamRecords.Entry, StreamRecords.EntryName(name, origin, StreamId.Max), reverse: true);
+        last.Expect(1);
+        return last.MoveNext() && StreamRecords.OriginOf(last.Element) == origin ? StreamRecords.IdOf(last.Element) : StreamId.Zero;
+    }
+
     /// <summary>Goes to the next entry.</summary>
     internal bool MoveNext()
     {

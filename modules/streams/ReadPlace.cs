@@ -65,6 +65,10 @@ internal sealed record ReadPlace(StreamId After, StreamId Here)
         return new ReadPlace(after, Here);
     }
 
+    /// <summary>Lets <c>+</c> mean the last entry that may be returned now, instead of waiting for a newer one.</summary>
+    internal ReadPlace SettleLast(StreamKey stream, StreamId limit) =>
+        WantsLast && !IsFound ? new ReadPlace(EntryWalk.NewestId(stream.Key, limit).Previous, Here) : this;
+
     private static UInt128 SumOf(StreamKey stream, StreamId after, StreamId last)
     {
         UInt128 sum = 0;

@@ -5,6 +5,9 @@ namespace Marekvs.Modules.Streams;
 /// <summary>XREAD: entries beyond an id, of many streams, now or once there are some.</summary>
 internal static class StreamReads
 {
+    /// <summary>How often a blocked reader checks whether entries that are held back for another region are released.</summary>
+    private const long RecheckMilliseconds = 5;
+
     private static Reply OnlyInGroups => Reply.Error(
         "ERR The > ID can be specified only when calling XREADGROUP using the GROUP <group> <consumer> option."u8);
 
@@ -19,6 +22,7 @@ internal static class StreamReads
         bool isSoon = call.Keyspace.ArrivesSoon;
         bool mayWait = call.Retry != CallRetry.TimedOut && (options.Blocks || isSoon);
         bool isHeldBack = false;
+        bool isHeldForRegion = false;
         bool isMissing = false;
         var before = call.Keyspace.WaitState as ReadPlace[];
         var places = new ReadPlace[options.Streams];
@@ -30,15 +34,21 @@ internal static class StreamReads
                 return Reply.WrongType;
             }
 
-            StreamId limit = LimitOf(call, stream);
+            (StreamId limit, bool isOfOtherRegion) = ReadLimit.Of(call, stream);
             ReadOnlySpan<byte> id = call.Args[options.FirstKey + options.Streams + i];
             if ((before?[i].Settle(stream, limit) ?? ReadPlace.Find(stream, id, limit)) is not { } place)
             {
                 return id.SequenceEqual(">"u8) ? OnlyInGroups : StreamErrors.InvalidId;
             }
 
-            places[i] = place;
+            places[i] = place = isOfOtherRegion ? place.SettleLast(stream, limit) : place;
             long shown = place.IsFound || !mayWait ? Answer(answer, stream, place.After, limit) : 0;
+            if (isOfOtherRegion)
+            {
+                isHeldForRegion = true;
+                continue;
+            }
+
             isMissing |= shown < options.Count && !answer.IsFull && (!place.IsFound || place.IsBehind(limit));
             isHeldBack |= limit < StreamId.Max && stream.NewestId > place.After;
         }
@@ -49,6 +59,11 @@ internal static class StreamReads
             if (isHeldBack || isMissing)
             {
                 call.Keyspace.AwaitArrivals();
+            }
+
+            if (isHeldForRegion)
+            {
+                call.Keyspace.AwaitTime(RecheckMilliseconds);
             }
 
             return Reply.WaitForKeys(options.Blocks ? options.Timeout : 0, StreamRecords.Type);
@@ -69,28 +84,5 @@ internal static class StreamReads
         }
 
         return answer.End();
-    }
-
-    /// <summary>The last id of a stream that may be shown: entries of other nodes with smaller ones may still be on
-    /// their way. A transaction cannot wait and sees what is here; and ids that clients have made up ahead of time
-    /// are not waited for, since nobody's clock will reach them soon.</summary>
-    private static StreamId LimitOf(scoped in CommandCall call, StreamKey stream)
-    {
-        long arrived = call.Keyspace.ArrivedThrough;
-        if (arrived == long.MaxValue || call.IsNested)
-        {
-            return StreamId.Max;
-        }
-
-        var limit = new StreamId((ulong)arrived, ulong.MaxValue);
-        if (stream.NewestId <= limit)
-        {
-            return StreamId.Max;
-        }
-
-        EntryWalk beyond = EntryWalk.Forward(stream.Key, limit.Next, StreamId.Max);
-        return beyond.MoveNext() && beyond.Id.Milliseconds <= (ulong)call.Keyspace.NewestMilliseconds
-            ? limit
-            : StreamId.Max;
     }
 }

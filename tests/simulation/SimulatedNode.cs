@@ -195,6 +195,7 @@ internal sealed class SimulatedNode : IDisposable
         Reads?.BlindWrites.Clocks = clocks;
         cluster.ClocksBehind = () => clocks.Behind;
         cluster.AwaitedWriters = _options.ReadsStable ? () => Replicator.ConnectedWriters : null;
+        cluster.AwaitedRegions = _options.ReadsStable ? Replicator.Barrier.Regions : null;
         Connection = new KeyspaceConnection(1, _keyspace, SimulatedModules.Table);
         _keyspace.ResumeCommands();
         Modules.StartAsync(CancellationToken.None).GetAwaiter().GetResult();

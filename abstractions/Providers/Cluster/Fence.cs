@@ -46,6 +46,9 @@ public sealed class Fence(FenceKind kind, IReadOnlyList<ushort> partitions, Acti
     /// <summary>For a barrier, the timestamp up to which those include all writes to the keys; set before it stands.</summary>
     public Stamp ClosedThrough { get; set; }
 
+    /// <summary>The <see cref="IRegionProgress.Read"/> of all involved nodes, which cached keys include; set before it stands.</summary>
+    public IReadOnlyList<Dot> RegionProgress { get; set; } = [];
+
     /// <summary>Whether it stands or has lapsed.</summary>
     public bool IsDecided => _isDecided;
 

@@ -57,6 +57,9 @@ public interface ICluster : IAsyncDisposable
     /// takes in.</summary>
     IReadOnlyList<Origin> ConnectedWriters => [];
 
+    /// <summary>Null if the provider has no regions.</summary>
+    IRegionProgress? RegionProgress => null;
+
     /// <summary>What this node may answer from of partitions that it does not hold; null when it holds everything.
     /// </summary>
     IKeyLeases? Leases => null;

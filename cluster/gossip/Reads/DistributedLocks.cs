@@ -67,6 +67,11 @@ internal sealed class DistributedLocks(
 
     public void Take(LockRequest request)
     {
+        if (request.PollsRegions)
+        {
+            barrier.Regions.PollForPeer(_now);
+        }
+
         if (request.IsBarrier)
         {
             barrier.Observe(request.Barrier);
@@ -98,6 +103,7 @@ internal sealed class DistributedLocks(
         {
             barrier.Observe(grant.Clock);
             own.Writes.Add((node, grant.Written));
+            own.RegionProgress.AddRange(grant.RegionProgress);
             Involve(own, grant.Referrals);
         }
     }
@@ -167,6 +173,7 @@ internal sealed class DistributedLocks(
         {
             Keys = keys,
             Barrier = isBarrier ? barrier.NextStamp(_now) : Stamp.Zero,
+            PollsRegions = barrier.Regions.HoldsEntries,
         };
         var own = new OwnLock(call, request, _now + options.FenceMilliseconds)
         {
@@ -211,7 +218,7 @@ internal sealed class DistributedLocks(
             own.IsAcquired = true;
             foreach (Fence call in own.Calls)
             {
-                (call.Writes, call.ClosedThrough) = ([.. own.Writes], own.Request.Barrier);
+                (call.Writes, call.ClosedThrough, call.RegionProgress) = ([.. own.Writes], own.Request.Barrier, own.RegionProgress);
                 call.Stand(forwarded.NextMark());
             }
         }
@@ -252,9 +259,12 @@ internal sealed class DistributedLocks(
             return false;
         }
 
+        // Read first: what it covers is then either pushed or found unpushed.
+        IReadOnlyList<Dot> regions = barrier.Regions.Read();
+
         // Writes of nodes that no longer take part are applied here, but may not have reached the requester's cache.
         written = HasUnpushed(request.Node, request.Partitions) ? replica.Copies.End : written;
-        var grant = new LockSignal(request.Number, written) { Clock = replica.History.Clock.Last, Referrals = referrals };
+        var grant = new LockSignal(request.Number, written) { Clock = replica.History.Clock.Last, RegionProgress = regions, Referrals = referrals };
         Send(request.Node, grant.Write(MessageKind.Fenced));
         if (!barrier.IsWith(request.Node, written))
         {

@@ -8,7 +8,7 @@ namespace Marekvs.Cluster.Gossip.Reads;
 /// A request for a lock or a barrier.
 /// <code>
 /// kind u8 | number i64 | is exclusive u8 | n u16 x partition u16 |
-/// barrier u64 | m u16 x key u64        m = 0: all keys of the partitions
+/// barrier u64 | polls regions u8 | m u16 x key u64        m = 0: all keys of the partitions
 /// </code>
 /// </summary>
 /// <param name="Node">The requester.</param>
@@ -24,6 +24,9 @@ internal sealed record LockRequest(ushort Node, long Number, bool IsExclusive, u
 
     /// <summary>For a barrier, the timestamp that participants close; zero for a lock.</summary>
     public Stamp Barrier { get; init; }
+
+    /// <summary>Whether the requester holds stream entries back, so that the participants should poll the other regions too.</summary>
+    public bool PollsRegions { get; init; }
 
     public bool IsBarrier => Barrier > Stamp.Zero;
 
@@ -58,6 +61,7 @@ internal sealed record LockRequest(ushort Node, long Number, bool IsExclusive, u
         writer.WriteByte(IsExclusive ? (byte)1 : (byte)0);
         PartitionCodec.WritePartitions(writer, Partitions);
         writer.WriteUInt64(Barrier.Value);
+        writer.WriteByte(PollsRegions ? (byte)1 : (byte)0);
         writer.WriteUInt16((ushort)(Keys?.Length ?? 0));
         Array.ForEach(Keys ?? [], writer.WriteUInt64);
         return writer.ToArray();
@@ -68,6 +72,7 @@ internal sealed record LockRequest(ushort Node, long Number, bool IsExclusive, u
         var request = new LockRequest(node, reader.ReadInt64(), reader.ReadByte() != 0, PartitionCodec.Partitions(ref reader))
         {
             Barrier = new Stamp(reader.ReadUInt64()),
+            PollsRegions = reader.ReadByte() != 0,
             Keys = ReadKeys(ref reader),
         };
         bool isValid = request is { Number: > 0 and < NumberMax, Keys: not { Length: > Limits.LockedKeysMax } };
@@ -91,12 +96,15 @@ internal sealed record LockRequest(ushort Node, long Number, bool IsExclusive, u
     }
 }
 
-/// <summary>A grant or a release: <c>kind u8 | number i64 | written i64 | clock u64 | { node u16 }</c>.</summary>
+/// <summary>A grant or a release: <c>kind u8 | number i64 | written i64 | clock u64 | n u16 x (stamp u64, origin u32) | { node u16 }</c>.</summary>
 /// <param name="Number">The request.</param>
 /// <param name="Written">The end of the sender's last write to those partitions, in its journal.</param>
 internal sealed record LockSignal(long Number, long Written)
 {
     public Stamp Clock { get; init; }
+
+    /// <summary>In a grant, how far the sender has the writes of other regions.</summary>
+    public IReadOnlyList<Dot> RegionProgress { get; init; } = [];
 
     /// <summary>In a grant, other nodes that the requester has to ask.</summary>
     public IReadOnlyCollection<ushort> Referrals { get; init; } = [];
@@ -108,6 +116,13 @@ internal sealed record LockSignal(long Number, long Written)
         writer.WriteInt64(Number);
         writer.WriteInt64(Written);
         writer.WriteUInt64(Clock.Value);
+        writer.WriteUInt16((ushort)RegionProgress.Count);
+        foreach (Dot progress in RegionProgress)
+        {
+            writer.WriteUInt64(progress.Stamp.Value);
+            writer.WriteUInt32(progress.Origin.Value);
+        }
+
         foreach (ushort node in Referrals)
         {
             writer.WriteUInt16(node);
@@ -119,11 +134,18 @@ internal sealed record LockSignal(long Number, long Written)
     public static LockSignal Read(ref RecordReader reader)
     {
         HashSet<ushort> referrals = [];
+        List<Dot> progress = [];
         var signal = new LockSignal(reader.ReadInt64(), reader.ReadInt64())
         {
             Clock = new Stamp(reader.ReadUInt64()),
+            RegionProgress = progress,
             Referrals = referrals,
         };
+        for (int n = reader.ReadUInt16(); n > 0; n--)
+        {
+            progress.Add(new Dot(new Stamp(reader.ReadUInt64()), new Origin(reader.ReadUInt32())));
+        }
+
         while (reader.Remaining > 0)
         {
             referrals.Add(reader.ReadUInt16());

@@ -1,4 +1,5 @@
 using Marekvs.Abstractions.Cluster;
+using Marekvs.Abstractions.Crdt;
 
 namespace Marekvs.Cluster.Gossip.Reads;
 
@@ -25,6 +26,9 @@ internal sealed class OwnLock(Fence call, LockRequest request, long until)
 
     /// <summary>The last write of each participant to its partitions.</summary>
     public List<(ushort Node, long Position)> Writes { get; } = [];
+
+    /// <summary>How far the participants have the writes of other regions.</summary>
+    public List<Dot> RegionProgress { get; } = [];
 
     public long Until => until;
 

@@ -27,6 +27,9 @@ internal sealed class CausalBarrier(IReplica replica, IStreamProgress streams, l
     private (long Millisecond, long Since) _clock;
     private long _now;
 
+    /// <summary>The counterpart for other regions, which no command waits for.</summary>
+    public RegionProgress Regions => field ??= new RegionProgress(replica, streams, RequestClosed, wake);
+
     public static byte[] WriteMet(ICollection<ushort> nodes)
     {
         var writer = new RecordWriter(16);
@@ -42,9 +45,7 @@ internal sealed class CausalBarrier(IReplica replica, IStreamProgress streams, l
 
     public bool Takes(MessageKind kind) => kind is MessageKind.Hurry or MessageKind.Met;
 
-    public void Follow(ClusterView view, long now)
-    {
-    }
+    public void Follow(ClusterView view, long now) => Regions.Follow(view);
 
     public void Connect(ushort node, long now)
     {
@@ -85,6 +86,7 @@ internal sealed class CausalBarrier(IReplica replica, IStreamProgress streams, l
     public void Tick(long now)
     {
         _now = now;
+        Regions.Tick(now);
         if (_round is var (through, done) && AwaitAll(through))
         {
             _round = null;
@@ -188,13 +190,18 @@ internal sealed class CausalBarrier(IReplica replica, IStreamProgress streams, l
         if (_connected[writer.Node] is var asked && asked.Through < through)
         {
             _connected[writer.Node] = (asked.Position, through);
-            var hurry = new RecordWriter(16);
-            hurry.WriteByte((byte)MessageKind.Hurry);
-            hurry.WriteUInt64(through.Value);
-            Send(writer.Node, hurry.ToArray());
+            RequestClosed(writer.Node, through);
         }
 
         return false;
+    }
+
+    private void RequestClosed(ushort node, Stamp through)
+    {
+        var hurry = new RecordWriter(16);
+        hurry.WriteByte((byte)MessageKind.Hurry);
+        hurry.WriteUInt64(through.Value);
+        Send(node, hurry.ToArray());
     }
 
     private void Expect(ref RecordReader met, long now)

@@ -11,6 +11,9 @@ internal interface IStreamProgress
     /// <summary>The origins of the connected peers in this region whose streams are being applied; a new list after every change.</summary>
     IReadOnlyList<Origin> ConnectedWriters { get; }
 
+    /// <summary>The same for the peers in other regions.</summary>
+    IReadOnlyList<Origin> WritersInOtherRegions => [];
+
     /// <summary>Where this node's journal ends.</summary>
     long OwnEnd { get; }
 

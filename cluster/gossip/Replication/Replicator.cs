@@ -57,6 +57,8 @@ internal sealed class Replicator(
 
     public IReadOnlyList<Origin> ConnectedWriters { get; private set; } = [];
 
+    public IReadOnlyList<Origin> WritersInOtherRegions { get; private set; } = [];
+
     /// <summary>For how long writes of clients had to wait for peers, since the start.</summary>
     public long ThrottledMilliseconds { get; private set; }
 
@@ -538,12 +540,12 @@ internal sealed class Replicator(
         }
     }
 
-    private void UpdateWriters() => ConnectedWriters =
-    [
-        .. _ordered
-            .Where(session => session is { IsApplying: true, IsInOtherRegion: false })
-            .Select(session => session.Status!.Value.Origin),
-    ];
+    private void UpdateWriters()
+    {
+        ILookup<bool, Origin> writers = _ordered.Where(session => session.IsApplying)
+            .ToLookup(session => session.IsInOtherRegion, session => session.Status!.Value.Origin);
+        (ConnectedWriters, WritersInOtherRegions) = ([.. writers[false]], [.. writers[true]]);
+    }
 
     private bool IsConnectedWriter(Origin origin) =>
         _sessions.GetValueOrDefault(origin.Node) is { IsApplying: true } writer && writer.Status?.Origin == origin;

@@ -43,6 +43,7 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
     private readonly ClusterIdentity _identity;
     private readonly PartitionKeeper _keeper;
     private readonly Replicator _replicator;
+    private readonly RegionProgress _regionProgress;
     private readonly ReadThrough _reads;
     private readonly Publication _publication;
     private readonly RoutedTraffic _routed;
@@ -130,6 +131,7 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
         _reads = new ReadThrough(
             context.Replica, new ReadOptions { Budget = _budget }, outbox, context.Random.NextInt64(), _keeper, _replicator, _comparisons.Read, Wake);
         context.Replica.History.AskWritersWith(_replicator.Barrier.AfterAllWriters);
+        _regionProgress = _replicator.Barrier.Regions;
         _reads.Holder.Applies = _replicator.Applies;
         _reads.Teller.Sender.Room = NotificationRoom;
         _reads.UncachedReader.SendAtOnce = _batches.SendAtOnce;
@@ -238,6 +240,8 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
 
     /// <summary>The origins under which connected peers write.</summary>
     public IReadOnlyList<Origin> ConnectedWriters => _replicator.ConnectedWriters;
+
+    public IRegionProgress RegionProgress => _regionProgress;
 
     /// <summary>Whether an origin writes among the active nodes that hold a partition.</summary>
     public bool IsActive(ushort partition, Origin origin) => _replicator.IsActive(partition, origin);
@@ -467,7 +471,7 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
 
         // Where partitions move, each step waits for what the others say.
         bool isQuiet = !_keeper.TracksHoldings && Now - _busyAt >= QuietAfter;
-        bool hasTimers = _replicator.AwaitsDisk || _publication.Rounds.IsAwaited;
+        bool hasTimers = _replicator.AwaitsDisk || _publication.Rounds.IsAwaited || _regionProgress.IsPolling;
         return hasTimers ? WatchfulMilliseconds : isQuiet ? QuietMilliseconds : IdleMilliseconds;
     }
 

@@ -21,6 +21,9 @@ internal sealed class CallDeltas(CausalContext context, CallEffects effects)
     /// <summary>The newest stamp the call has taken.</summary>
     public Dot Dot { get; private set; }
 
+    /// <summary>Whether the call has made a write to one of the keys that it has locked.</summary>
+    public bool HasWritten(Dot write) => write.Origin == Dot.Origin && write.Stamp >= _began;
+
     public void Begin(Dot dot)
     {
         (Dot, _began, _inserted) = (dot, dot.Stamp, Stamp.Zero);

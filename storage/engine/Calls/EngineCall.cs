@@ -130,6 +130,8 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
 
     public override bool ArrivesSoon => _context.Cluster.AskWriters is not null;
 
+    public override bool AwaitsRegions => _context.Cluster.AwaitedRegions is { HasPeers: true };
+
     public override long NewestMilliseconds =>
         Math.Max(_context.Clock.NowMilliseconds, _context.Clock.Last.UnixMilliseconds);
 
@@ -329,6 +331,12 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
     }
 
     public override void AwaitArrivals() => AwaitsArrivals = true;
+
+    public override IReadOnlyList<Dot> ProgressOfRegions(IReadOnlyList<Origin> writers) => Footprint.ProgressOfRegions(writers);
+
+    public override void PollRegions() => _context.Cluster.AwaitedRegions?.Poll();
+
+    public override bool HasWritten(Dot dot) => _deltas.HasWritten(dot);
 
     public override void AwaitCondition(object condition) => _condition = condition;
 

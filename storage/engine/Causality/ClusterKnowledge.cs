@@ -47,6 +47,9 @@ public sealed class ClusterKnowledge
     /// from time to time. It is called while others wait, and returns at once.</summary>
     public Action? AskWriters { get; set; }
 
+    /// <summary>Null where readers of streams hold nothing back for other regions.</summary>
+    public IRegionProgress? AwaitedRegions { get; set; }
+
     /// <summary>What may be answered from of partitions that are not held; null while all are.</summary>
     public IKeyLeases? Leases
     {
@@ -96,6 +99,7 @@ public sealed class ClusterKnowledge
         }
 
         AwaitedWriters = awaitsWriters ? () => cluster.ConnectedWriters : null;
+        AwaitedRegions = awaitsWriters ? cluster.RegionProgress : null;
         IsSeenElsewhere = (_, _) => isDistributed;
         IsAlone = !isDistributed;
         HasAnswered = true;

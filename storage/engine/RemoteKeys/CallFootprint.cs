@@ -1,6 +1,7 @@
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Commands;
+using Marekvs.Abstractions.Crdt;
 
 namespace Marekvs.Storage.Engine;
 
@@ -153,6 +154,21 @@ internal sealed class CallFootprint
         // The next write may have the same millisecond.
         long closed = barrier.ClosedThrough.UnixMilliseconds - 1;
         return _hasCachedKey ? closed : Math.Max(closed, streamed);
+    }
+
+    /// <summary>See <see cref="Abstractions.Records.KeyspaceCall.ProgressOfRegions"/>. Cached keys are only as far as their replicas,
+    /// which a barrier asks.</summary>
+    public Dot[] ProgressOfRegions(IReadOnlyList<Origin> writers)
+    {
+        if (_context.Cluster.AwaitedRegions is not { } regions ||
+            writers.All(writer => regions.AreInOneRegion(writer.Node, _context.Origin.Node)))
+        {
+            return [];
+        }
+
+        _reliesOnArrivals = true;
+        IReadOnlyList<Dot> replicas = _hasCachedKey && _ticket?.Peers?.Fence is { } fence ? fence.RegionProgress : [];
+        return [.. regions.Read().Concat(replicas).Where(node => writers.Any(writer => regions.AreInOneRegion(writer.Node, node.Origin.Node)))];
     }
 
     /// <summary>Notes the coordination that the call still lacks.</summary>

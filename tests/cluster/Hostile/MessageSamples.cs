@@ -155,7 +155,7 @@ internal sealed class MessageSamples(Node sender, Node receiver)
             case MessageKind.Fence:
                 return new LockRequest(sender.Replica.Origin.Node, Number: 1, IsExclusive: true, [1, 2]) { Keys = [1, 2] }.Write();
             case MessageKind.Fenced or MessageKind.Lift:
-                return new LockSignal(Number: 1, sender.Replica.Copies.End) { Referrals = [3] }.Write(kind);
+                return new LockSignal(Number: 1, sender.Replica.Copies.End) { RegionProgress = [new Dot(new Stamp(1), new Origin(4, 1))], Referrals = [3] }.Write(kind);
             case MessageKind.Survey:
                 return new SurveyMessage(Id: 1, new KeyQuery(Space: 0, PartitionSet.All, From: 0, Limit: 10, [(byte)'*']), [(1, 0)]).Write();
             case MessageKind.ModuleSurvey:
