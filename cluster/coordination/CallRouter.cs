@@ -26,7 +26,7 @@ internal sealed class CallRouter : IDisposable
         (_context, _rules, _executor, _coordinators) = (executor.Context, executor.Context.Rules, executor, coordinators);
         _forwarder = new Forwarder(_context, coordinators);
         _locker = new Locker(_context, coordinators, _forwarder);
-        Action follow = coordinators.Follow + peersChanged;
+        Action follow = coordinators.Follow + peersChanged + (() => HasGap = coordinators.Router.HasGap);
         coordinators.Router.OnOwnersChange(follow);
         follow();
         executor.Open(coordinators);
@@ -34,9 +34,12 @@ internal sealed class CallRouter : IDisposable
 
     public RoutingRules Rules => _rules;
 
+    /// <summary>Whether reads need routing too (<see cref="GapReads"/>). It is a copy, because every command checks it.</summary>
+    public bool HasGap { get; private set; }
+
     /// <summary>Routes a call that has just arrived, or that was blocked here and has been woken.</summary>
     /// <param name="client">The client.</param>
-    /// <param name="call">A call for which <see cref="RoutingRules.MayRoute"/> holds.</param>
+    /// <param name="call">A call for which <see cref="RoutingRules.MayRoute"/> holds, or any while <see cref="HasGap"/> does.</param>
     /// <param name="input">The client's input after the call.</param>
     public Route Begin(ClientRouting client, in Call call, ReadOnlySpan<byte> input = default)
     {
@@ -53,6 +56,12 @@ internal sealed class CallRouter : IDisposable
         if (client.Lock is not { IsExclusive: true } && Order(client, call, input) == Route.Wait)
         {
             return Route.Wait;
+        }
+
+        if (HasGap && GapReads.FindReplica(_coordinators, _rules, client, call) is var (replica, role))
+        {
+            client.Begin(_context.Time);
+            return _forwarder.Send(client, call, replica, role, input);
         }
 
         if (client.IsPrepared || call.Prepare() is not { } prepared)

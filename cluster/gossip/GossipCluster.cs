@@ -119,6 +119,10 @@ internal sealed class GossipCluster : ICluster, IMessageRelay, ICommandRouter, I
 
     public IRoutedCall Send(ushort node, RoutedCommand command) => _replication.Router.Send(node, command);
 
+    public bool HasGap => _replication.Router.HasGap;
+
+    public ushort CompleteReplicaOf(ushort partition) => _replication.Router.CompleteReplicaOf(partition);
+
     public void OnOwnersChange(Action changed) => _replication.Router.OnOwnersChange(changed);
 
     public void CountLocal() => _replication.Router.CountLocal();

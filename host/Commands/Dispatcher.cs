@@ -194,7 +194,7 @@ internal sealed class Dispatcher
             return Reject(session, entry, RespErrors.OutOfMemory);
         }
 
-        if (entry.MayBeRouted && Router!.Begin(session.Routing, CallOf(session, entry, args), behind) == Route.Wait)
+        if ((entry.MayBeRouted || Router is { HasGap: true }) && Router!.Begin(session.Routing, CallOf(session, entry, args), behind) == Route.Wait)
         {
             session.Tally.PublishBefore(entry);
             return SetOff(session);

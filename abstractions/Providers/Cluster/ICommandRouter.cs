@@ -28,6 +28,13 @@ public interface ICommandRouter
     /// <param name="command">The command.</param>
     IRoutedCall Send(ushort node, RoutedCommand command);
 
+    /// <summary>Whether this node lacks writes that only repair can bring. A change is reported like one of the owners.</summary>
+    bool HasGap => false;
+
+    /// <summary>The node of this region that answers reads of a partition while this one has a gap; 0 when they run here.</summary>
+    /// <param name="partition">0 to 4095.</param>
+    ushort CompleteReplicaOf(ushort partition) => 0;
+
     /// <summary>Whom to tell that soft owners may have changed.</summary>
     /// <param name="changed">Called by a thread of the cluster.</param>
     void OnOwnersChange(Action changed);

@@ -57,6 +57,10 @@ public interface IPartitionStore
     /// only a comparison can tell.</summary>
     bool IsUneven { get; }
 
+    /// <summary>For each origin whose stream has left a gap that is still open, the timestamp at which the gap ends. Null if there is none.
+    /// </summary>
+    VersionVector? Gaps { get; }
+
     /// <summary>Whether the applied vector of a partition differs from that of most.</summary>
     /// <param name="partition">0 to 4095.</param>
     bool HasOwnVector(ushort partition);
@@ -119,6 +123,17 @@ public interface IPartitionStore
     /// <exception cref="RecordFormatException">They do not decode.</exception>
     ApplyOutcome? JoinTogether(
         ushort partition, ReadOnlySpan<ReadOnlyMemory<byte>> chunks, VersionVector theirs, Func<bool> isWanted, bool mayWait);
+
+    /// <summary>Like <see cref="JoinTogether"/> for one chunk, but only adds and overwrites: a record that the join would remove stays as it is.
+    /// </summary>
+    /// <param name="partition">0 to 4095.</param>
+    /// <param name="chunk">As for <see cref="Join"/>.</param>
+    /// <param name="theirs">The peer's applied vector, taken before. It must not be adopted afterwards.</param>
+    /// <param name="isWanted">As for <see cref="JoinTogether"/>.</param>
+    /// <param name="mayWait">Whether the thread may read the store and wait for locks.</param>
+    /// <returns>Null if it would have to wait and may not; nothing is joined then.</returns>
+    /// <exception cref="RecordFormatException">It does not decode.</exception>
+    ApplyOutcome? JoinAdditions(ushort partition, ReadOnlySpan<byte> chunk, VersionVector theirs, Func<bool> isWanted, bool mayWait);
 
     /// <summary>Loads the tombstones of partitions, so that <see cref="Read"/> needs no disk until the result is disposed.</summary>
     /// <param name="partitions">The partitions.</param>

@@ -193,6 +193,6 @@ internal sealed class Forwarder(RoutingContext context, Coordinators coordinator
 
         return Keyspace.IsLargeRemote(StoredKeyOf(client.Session, call)) && RoutingRules.CanRunAtReplica(call)
             ? (ReplicaOf(client, key[0]), new Destination(Role.Replica, key[0]))
-            : null;
+            : GapReads.FindReplica(coordinators, context.Rules, client, call);
     }
 }

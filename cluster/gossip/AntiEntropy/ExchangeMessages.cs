@@ -54,7 +54,7 @@ internal readonly record struct RootRow(ushort Partition, ulong Root, bool Looks
 /// <summary>
 /// <code>
 /// kind u8 | round u32 | n u16 x { length varint, delete of everything } | n u16 x partition u16 that differs
-/// | n u16 x partition u16 that the sender has no copy of | m u16 x { vector | n u16 x partition u16 that does not differ }
+/// | n u16 x partition u16 that the sender has no copy of | m u16 x { vector | n u16 x partition u16 that does not differ } | known vector
 /// </code>
 /// </summary>
 internal sealed record VerdictMessage(
@@ -64,6 +64,9 @@ internal sealed record VerdictMessage(
     IReadOnlyList<ushort> Refused,
     IReadOnlyList<(VersionVector Applied, IReadOnlyList<ushort> Partitions)> Same)
 {
+    /// <summary>Covers every vector that the sender states in this round.</summary>
+    public VersionVector Known { get; init; } = new();
+
     public void Write(RecordWriter writer)
     {
         writer.WriteByte((byte)MessageKind.Verdict);
@@ -83,6 +86,8 @@ internal sealed record VerdictMessage(
             Vectors.Write(writer, applied);
             PartitionCodec.WritePartitions(writer, partitions);
         }
+
+        Vectors.Write(writer, Known);
     }
 
     public static VerdictMessage Read(ref RecordReader reader, ReadOnlySpan<byte> message)
@@ -103,7 +108,7 @@ internal sealed record VerdictMessage(
             same[i] = (applied, PartitionCodec.Partitions(ref reader));
         }
 
-        return new VerdictMessage(round, flushes, differing, refused, same);
+        return new VerdictMessage(round, flushes, differing, refused, same) { Known = Vectors.Read(ref reader, message) };
     }
 }
 
@@ -154,10 +159,13 @@ internal sealed record BucketsMessage(
     }
 }
 
-/// <summary><c>kind u8 | round u32 | partition u16 | buckets 32 | n varint x { length varint, name | hash u64 }</c>. A page of a longer
-/// list ends with <c>page u32 | has more u8</c>.</summary>
+/// <summary><c>kind u8 | round u32 | partition u16 | adds only u8 | buckets 32 | n varint x { length varint, name | hash u64 }</c>. A page of a
+/// longer list ends with <c>page u32 | has more u8</c>.</summary>
 internal sealed record KeysMessage(uint Round, ushort Partition, byte[] Buckets, IReadOnlyList<KeyDigest> Keys)
 {
+    /// <summary>Whether it belongs to an <see cref="AdditionsPass"/>, which has no use for tombstones.</summary>
+    public bool AddsOnly { get; init; }
+
     /// <summary>From 0, without a gap.</summary>
     public uint Page { get; init; }
 
@@ -171,6 +179,7 @@ internal sealed record KeysMessage(uint Round, ushort Partition, byte[] Buckets,
         writer.WriteByte((byte)MessageKind.Keys);
         writer.WriteUInt32(Round);
         writer.WriteUInt16(Partition);
+        writer.WriteByte(AddsOnly ? (byte)1 : (byte)0);
         writer.WriteBytes(Buckets);
         writer.WriteLength(Keys.Count);
         foreach (KeyDigest key in Keys)
@@ -191,6 +200,7 @@ internal sealed record KeysMessage(uint Round, ushort Partition, byte[] Buckets,
     {
         uint round = reader.ReadUInt32();
         ushort partition = PartitionCodec.Partition(ref reader);
+        bool addsOnly = reader.ReadByte() != 0;
         byte[] buckets = reader.ReadBytes(Limits.DigestBuckets / 8).ToArray();
         int count = reader.ReadLength();
         var keys = new List<KeyDigest>();
@@ -199,7 +209,7 @@ internal sealed record KeysMessage(uint Round, ushort Partition, byte[] Buckets,
             keys.Add(new KeyDigest(reader.ReadBytes(reader.ReadLength()).ToArray(), reader.ReadUInt64()));
         }
 
-        var message = new KeysMessage(round, partition, buckets, keys);
+        var message = new KeysMessage(round, partition, buckets, keys) { AddsOnly = addsOnly };
         return reader.Remaining == 0 ? message : message with { Page = reader.ReadUInt32(), HasMore = reader.ReadByte() != 0 };
     }
 }

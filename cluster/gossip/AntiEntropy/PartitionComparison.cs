@@ -56,11 +56,16 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
     private bool _isUnderWay;
     private bool _wasRefused;
     private bool _wantedVectors;
+    private bool _isRoutine;
     private bool _yieldsToStreams;
+    private bool _addsOnly;
     private long _now;
 
     /// <summary>Runs the joins. By default the calling thread does.</summary>
     public ApplyQueue Applies { get; init; } = new(replica);
+
+    /// <summary>Decides which rounds join only additions.</summary>
+    public AdditionsPass Additions { get; } = new(replica, shared);
 
     /// <summary>Chunks joined since the start.</summary>
     public long Joined { get; private set; }
@@ -85,6 +90,7 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
         (_round, _overdue, _slowness) = (firstRound, null, 0);
         _targets.Clear();
         _unsaid.Clear();
+        Additions.Reset();
         Array.Fill(_agreed, -1);
         _beginAt = now + options.CompareMilliseconds;
         _settledAt = now + (options.CompareMilliseconds / 4);
@@ -144,7 +150,11 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
 
         PartitionSet wereHere = _here;
         _here = shared.Here;
-        _yieldsToStreams = !wantsVectors && !shared.HasHoles && options.Fault != ExchangeFault.OvertakeStreams;
+        Additions.BeginRound();
+        _isRoutine = !wantsVectors && !shared.HasHoles;
+
+        // The additions of writes since the pass come by stream.
+        _yieldsToStreams = (_isRoutine || Additions.HasCompleted) && options.Fault != ExchangeFault.OvertakeStreams;
         _candidates.BeginRound(isBehind: wantsVectors || shared.HasHoles, isFlooded, _here);
 
         // What the peer cannot tell today is asked less and less often.
@@ -177,9 +187,14 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
                 continue;
             }
 
+            if (Additions.IsRunning && !Additions.IsPending(partition))
+            {
+                continue;
+            }
+
             bool isUrgent = shared.IsUrgent(partition);
             bool isInTurn = partition >= _closerFrom;
-            bool isSuspect = isUrgent || shared.IsRequested(partition) || _candidates.IsWorthALook(partition, now) ||
+            bool isSuspect = isUrgent || Additions.IsRunning || shared.IsRequested(partition) || _candidates.IsWorthALook(partition, now) ||
                 (isGivenUp && isInTurn && closer < options.CloserPartitions && _candidates.TakeHandOverTurn(partition, now));
             bool isHollow = (isUrgent || mayAsk) && shared.IsHollow(partition);
             wantsVectors |= isHollow;
@@ -237,6 +252,14 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
             return;
         }
 
+        _addsOnly = options.Fault != ExchangeFault.RemoveEarly &&
+            Additions.TakeVerdict(verdict.Known, _asked.All.Except(verdict.Differing).Except(verdict.Refused).Where(IsStill));
+        if (_addsOnly)
+        {
+            // What this round skips is asked again as soon as the pass is over.
+            (_allAt, _vectorsAt, _vectorsPause) = (now, now, options.CompareMilliseconds);
+        }
+
         bool hasFlushes = true;
         bool joinFlushes()
         {
@@ -244,7 +267,7 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
             return true;
         }
 
-        Func<bool>? step = verdict.Flushes.Count > 0 ? joinFlushes : null;
+        Func<bool>? step = verdict.Flushes.Count > 0 && !_addsOnly ? joinFlushes : null;
         Applies.Post(
             new ApplyJob(at => Conclude(verdict, hasFlushes, at)) { Step = step, NeedsPause = true, LocksAll = verdict.Same.Count > 0 }, now);
     }
@@ -286,7 +309,7 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
             {
                 _candidates.Remove(partition);
                 _agreed[partition] = _asked.VersionOf(partition);
-                if (IsUnchanged(partition))
+                if (IsUnchanged(partition) && !_addsOnly)
                 {
                     shared.Agree(partition, now);
                 }
@@ -294,7 +317,7 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
         }
 
         _closer = Math.Min(_closer, options.CloserPartitions);
-        foreach ((VersionVector applied, IReadOnlyList<ushort> partitions) in verdict.Same)
+        foreach ((VersionVector applied, IReadOnlyList<ushort> partitions) in _addsOnly ? [] : verdict.Same)
         {
             ushort[] still = [.. partitions.Where(partition => !differing.Contains(partition) && IsStill(partition))];
             ushort[] unchanged = [.. still.Where(IsUnchanged)];
@@ -402,6 +425,7 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
         var join = new RecordsJoin(_partitions, records.Partition, chunks, open.Applied, () => shared.DropsOf(records.Partition) == drops)
         {
             IsIncomplete = open.IsIncomplete,
+            AddsOnly = _addsOnly,
         };
         bool isEnd = records.IsLast && open.IsListed;
         Applies.Post(
@@ -482,8 +506,7 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
         }
 
         _progressAt = now;
-        if (!IsStill(buckets.Partition) || (!buckets.HasUncoveredWrites && TryLeaveToStreams(buckets.Partition, buckets.Applied)) ||
-            (IsRoutine(buckets) && _candidates.IsChanging(buckets.Partition, buckets.Sums)))
+        if (!IsStill(buckets.Partition) || (_addsOnly ? !Additions.IsPending(buckets.Partition) : TryPostpone(buckets)))
         {
             _closer--;
             CloseRound(now);
@@ -495,7 +518,8 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
         byte[] differing = new byte[Limits.DigestBuckets / 8];
         for (int i = 0; i < _sums.Length; i++)
         {
-            if (_sums[i] != buckets.Sums[i])
+            // An empty bucket has no additions.
+            if (_sums[i] != buckets.Sums[i] && !(_addsOnly && buckets.Sums[i] == 0))
             {
                 differing[i / 8] |= (byte)(1 << (i % 8));
             }
@@ -506,7 +530,7 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
         bool wantsRemovals = shared.IsGivenUp(buckets.Partition) ||
             (buckets.HasRemovals && (shared.MayOffer || _partitions.IsBehind(buckets.Partition, buckets.Applied)));
         var open = new OpenPartition(buckets.Applied, watch, PagesOf(buckets, differing));
-        if (differing.AsSpan().IndexOfAnyExcept((byte)0) < 0 && !wantsRemovals)
+        if (differing.AsSpan().IndexOfAnyExcept((byte)0) < 0 && (_addsOnly || !wantsRemovals))
         {
             Finish(buckets.Partition, open, now);
             return;
@@ -521,8 +545,12 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
         _unlisted.Enqueue(open.Keys);
     }
 
+    /// <summary>Leaves a partition to a later round if the difference may end by itself.</summary>
+    private bool TryPostpone(BucketsMessage buckets) => (!buckets.HasUncoveredWrites && TryLeaveToStreams(buckets.Partition, buckets.Applied)) ||
+        (IsRoutine(buckets) && _candidates.IsChanging(buckets.Partition, buckets.Sums));
+
     /// <summary>Whether nobody waits for the repair of a partition, and nothing shows that the streams will fail to deliver.</summary>
-    private bool IsRoutine(BucketsMessage buckets) => _yieldsToStreams && !_wantedVectors && !buckets.HasUncoveredWrites &&
+    private bool IsRoutine(BucketsMessage buckets) => _isRoutine && _yieldsToStreams && !_wantedVectors && !buckets.HasUncoveredWrites &&
         !shared.IsUrgent(buckets.Partition) && !shared.IsRequested(buckets.Partition) && !shared.IsGivenUp(buckets.Partition);
 
     private KeyListPages PagesOf(BucketsMessage buckets, byte[] differing)
@@ -530,7 +558,7 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
         // A vector that covers nothing deletes nothing here, and who gives such a partition up has few keys of it.
         bool needsKeys = buckets.Applied.Newest > Stamp.Zero || !shared.IsGivenUp(buckets.Partition);
         return new KeyListPages(
-            new KeysMessage(buckets.Round, buckets.Partition, differing, Keys: []),
+            new KeysMessage(buckets.Round, buckets.Partition, differing, Keys: []) { AddsOnly = _addsOnly },
             () => needsKeys ? _partitions.EnumerateKeys(buckets.Partition, differing) : [],
             options.KeyPageBytes);
     }
@@ -561,9 +589,15 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
     /// compares the partition again.</returns>
     private bool Finish(ushort partition, OpenPartition open, long now)
     {
-        bool isEven = !open.Watch.IsDisturbed && !open.IsIncomplete;
+        bool isEven = !_addsOnly && !open.Watch.IsDisturbed && !open.IsIncomplete;
         open.Watch.Dispose();
-        if (isEven)
+        if (_addsOnly)
+        {
+            // Also if the disk has refused some: waiting for space would hold back the removals that free it.
+            Additions.Complete(partition);
+            shared.NoteBrought(now);
+        }
+        else if (isEven)
         {
             Adopt([partition], open.Applied);
             shared.Agree(partition, now);
@@ -616,10 +650,16 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
             _slowness = Math.Min(_slowness, 2 * (now - _begunAt));
             _settledAt = now + (options.CompareMilliseconds / 2);
             bool isUrgent = _asked.All.Any(partition => shared.IsUrgent(partition) || shared.IsRequested(partition));
-            _beginAt = now + ((isUrgent || _wantedVectors) && _closerFrom > 0 && Joined > _joinedBefore ? 0
-                : isUrgent ? UrgentMilliseconds
+            _beginAt = now + (Additions.HasProgressed && _addsOnly ? 0
+                : (isUrgent || _wantedVectors) && _closerFrom > 0 && Joined > _joinedBefore ? 0
+                : isUrgent || _addsOnly ? UrgentMilliseconds
                 : _candidates.Count > 0 ? options.CompareMilliseconds / 2
                 : options.CompareMilliseconds);
+            if (!_addsOnly && _closerFrom == 0)
+            {
+                Additions.NoteRemovalsJoined();
+            }
+
             if (_wasRefused)
             {
                 // The peer would send the refused records again.
@@ -681,4 +721,7 @@ internal enum ExchangeFault
 
     /// <summary>Routine repair does not wait for the streams.</summary>
     OvertakeStreams,
+
+    /// <summary>Repair joins removals without a pass for the additions.</summary>
+    RemoveEarly,
 }

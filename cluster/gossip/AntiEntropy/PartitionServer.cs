@@ -89,6 +89,7 @@ internal sealed class PartitionServer(IReplica replica, PeerPartitions shared, R
 
         VersionVector common = replica.Applied;
         Stamp written = common[replica.Origin];
+        VersionVector known = common.Clone();
         var ofMost = new List<ushort>();
         var ofSome = new List<VectorGroup>();
         var apart = new List<ushort>();
@@ -126,6 +127,7 @@ internal sealed class PartitionServer(IReplica replica, PeerPartitions shared, R
                 if (row.LooksCloser && closer.Count < options.CloserPartitions)
                 {
                     closer.Add(ReadBuckets(row.Partition, version, written, hasRemovals));
+                    known.Join(_read[row.Partition].Applied);
                 }
             }
             else if (ownVector is not null)
@@ -139,6 +141,7 @@ internal sealed class PartitionServer(IReplica replica, PeerPartitions shared, R
         }
 
         List<(VersionVector, IReadOnlyList<ushort>)> same = [.. ofSome.Select(group => (group.Vector, group.Partitions))];
+        ofSome.ForEach(group => known.Join(group.Vector));
         if (ofMost.Count > 0)
         {
             // Taken before any of them was compared, so it is at or below what each of them had.
@@ -148,7 +151,7 @@ internal sealed class PartitionServer(IReplica replica, PeerPartitions shared, R
         _message.Clear();
         IReadOnlyList<byte[]> flushes =
             options.Fault == ExchangeFault.WithholdRemovals ? [] : _partitions.ReadFlushes();
-        new VerdictMessage(_round, flushes, apart, refused, same).Write(_message);
+        new VerdictMessage(_round, flushes, apart, refused, same) { Known = known }.Write(_message);
         return closer.Prepend(_message.ToArray());
     }
 
@@ -210,7 +213,7 @@ internal sealed class PartitionServer(IReplica replica, PeerPartitions shared, R
             return;
         }
 
-        IEnumerable<ReadOnlyMemory<byte>> removals = ReadRemovals(keys.Partition, _read[keys.Partition]);
+        IEnumerable<ReadOnlyMemory<byte>> removals = keys.AddsOnly ? [] : ReadRemovals(keys.Partition, _read[keys.Partition]);
         if (keys.IsWholeList)
         {
             _served.Enqueue(new ServedPartition(

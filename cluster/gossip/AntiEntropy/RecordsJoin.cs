@@ -15,6 +15,9 @@ internal sealed class RecordsJoin(IPartitionStore store, ushort partition, ReadO
     /// <summary>Whether the journal has refused a chunk of the partition. The others are still tried, since a full disk takes removals.</summary>
     public bool IsIncomplete { get; set; }
 
+    /// <summary>See <see cref="IPartitionStore.JoinAdditions"/>.</summary>
+    public bool AddsOnly { get; init; }
+
     private bool IsDone => _rest.IsEmpty || HasFailed;
 
     /// <summary>See <see cref="Applying.ApplyJob.Inline"/>.</summary>
@@ -38,7 +41,11 @@ internal sealed class RecordsJoin(IPartitionStore store, ushort partition, ReadO
     {
         var reader = new RecordReader(_rest.Span);
         int length = reader.ReadBytes(reader.ReadLength()).Length;
-        if (store.JoinTogether(partition, [_rest.Slice(reader.Position - length, length)], theirs, isWanted, mayWait) is not { } outcome)
+        ReadOnlyMemory<byte> chunk = _rest.Slice(reader.Position - length, length);
+        ApplyOutcome? result = AddsOnly
+            ? store.JoinAdditions(partition, chunk.Span, theirs, isWanted, mayWait)
+            : store.JoinTogether(partition, [chunk], theirs, isWanted, mayWait);
+        if (result is not { } outcome)
         {
             return false;
         }

@@ -97,6 +97,9 @@ internal sealed class PartitionKeeper : IPeerProtocol
     /// <summary>Whether this node has never had the cluster's data.</summary>
     public bool IsBootstrapping { get; set; }
 
+    /// <summary>Whether this node has started with an empty disk, and is still joining.</summary>
+    public bool IsNewcomer => _replica.Start == ReplicaStart.New && _view?.Self.State == MemberState.Joining;
+
     /// <summary>Whether some partition of this node has no serving holder in its region to catch up with.</summary>
     public bool NeedsOtherRegions => _hasOtherRegions &&
         !_holdings.Held.Union(_wanted).Intersect(_options.Partitions).IsWithin(_peers.ServedInRegion);
@@ -338,8 +341,7 @@ internal sealed class PartitionKeeper : IPeerProtocol
     /// <summary>Whether only stray keys of a partition are here: copies, whose vector speaks of no other node, or what was streamed
     /// to a new node before it knew its part.</summary>
     public bool HasOnlyStrays(ushort partition, VersionVector applied) => !_holdings.IsHeld(partition) &&
-        (applied.Entries.All(entry => entry.Key.Node == _replica.Origin.Node) ||
-            (_replica.Start == ReplicaStart.New && _view?.Self.State == MemberState.Joining && _outgoing.WasNeverHeld(partition)));
+        (applied.Entries.All(entry => entry.Key.Node == _replica.Origin.Node) || (IsNewcomer && _outgoing.WasNeverHeld(partition)));
 
     /// <summary>How often a partition was dropped since the start.</summary>
     public int DropsOf(ushort partition) => _outgoing.DropsOf(partition);

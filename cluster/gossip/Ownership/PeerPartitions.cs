@@ -17,6 +17,9 @@ internal sealed class PeerPartitions(
     /// <summary>See <see cref="PartitionKeeper.HasHoles"/>.</summary>
     public bool HasHoles => keeper.HasHoles;
 
+    /// <summary>See <see cref="PartitionKeeper.IsNewcomer"/>.</summary>
+    public bool IsNewcomer => keeper.IsNewcomer;
+
     /// <summary>Whether the peer may have written at copies.</summary>
     public bool MayOffer => keeper.TracksHoldings;
 

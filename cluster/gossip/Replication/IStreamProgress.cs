@@ -14,6 +14,9 @@ internal interface IStreamProgress
     /// <summary>The same for the peers in other regions.</summary>
     IReadOnlyList<Origin> WritersInOtherRegions => [];
 
+    /// <summary>See <see cref="GapWatch.Nodes"/>.</summary>
+    IReadOnlyList<ushort> NodesWithGaps => [];
+
     /// <summary>Where this node's journal ends.</summary>
     long OwnEnd { get; }
 
@@ -32,6 +35,9 @@ internal interface IStreamProgress
 
     /// <summary>The smoothed round-trip time to a peer in milliseconds; 0 while it is unknown.</summary>
     long RoundTripTo(ushort node) => 0;
+
+    /// <summary>See <see cref="GapWatch.CompleteReplicaOf"/>.</summary>
+    ushort CompleteReplicaOf(ushort partition) => 0;
 
     /// <summary>Tells a peer with the next message how far this node's journal is.</summary>
     void Hurry(ushort node);

@@ -1,4 +1,5 @@
 using Marekvs.Abstractions.Cluster;
+using Marekvs.Abstractions.Crdt;
 using Marekvs.Cluster.Gossip.AntiEntropy;
 using Marekvs.Cluster.Gossip.Applying;
 using Marekvs.Cluster.Gossip.Ownership;
@@ -35,6 +36,9 @@ internal sealed class PeerSession(
 
     /// <summary>Where the peer's journal ended when it first said so on this connection; -1 before.</summary>
     public long FirstEnd { get; set; } = -1;
+
+    /// <summary>What this node had applied when the connection was made.</summary>
+    public VersionVector AppliedAtConnect { get; set; } = new();
 
     /// <summary>Whether a report came on this connection.</summary>
     public bool HasReported { get; set; }

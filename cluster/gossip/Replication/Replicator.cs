@@ -49,6 +49,8 @@ internal sealed class Replicator(
     /// <summary>What every active node has applied.</summary>
     public StabilityTracker Stability { get; } = new(replica, options.Fault);
 
+    public GapWatch Gaps { get; } = new(replica, keeper, options);
+
     /// <summary>Starts a turn of the protocols at once, from any thread.</summary>
     public Action Wake { get; init; } = static () => { };
 
@@ -117,6 +119,7 @@ internal sealed class Replicator(
         PeerSession session = SessionOf(node, now);
         session.IsConnected = true;
         session.FirstEnd = -1;
+        session.AppliedAtConnect = replica.Applied;
         session.HeardAt = now;
         session.HasReported = false;
         session.Reported = (now - options.StatusMilliseconds, -1, keeper.Version);
@@ -211,6 +214,7 @@ internal sealed class Replicator(
         _incarnation.Tick(now);
         Stability.Advance();
         Load.Tick(_ordered, now);
+        Gaps.Tick(_ordered, now);
         long retained = long.MaxValue;
         long bound = long.MaxValue;
         foreach (PeerSession session in _ordered)
@@ -238,6 +242,10 @@ internal sealed class Replicator(
 
     long IStreamProgress.OwnEnd => replica.Journal.End.Position;
 
+    IReadOnlyList<ushort> IStreamProgress.NodesWithGaps => Gaps.Nodes;
+
+    ushort IStreamProgress.CompleteReplicaOf(ushort partition) => Gaps.CompleteReplicaOf(partition);
+
     long IStreamProgress.TakenIn(ushort node) => replica.Streams.CursorOf(node).Position;
 
     long IStreamProgress.AcknowledgedBy(ushort node) => _sessions[node].Sender.Acknowledged;
@@ -256,6 +264,7 @@ internal sealed class Replicator(
         {
             session = new PeerSession(node, replica, keeper, options, Background, Applies) { HeardAt = now };
             session.Receiver.ObstacleChanged = UpdateWriters;
+            session.Comparison.Additions.IsStreamed = origin => IsConnectedWriter(origin) && _sessions[origin.Node].Receiver.HasBegun;
             _sessions.Add(node, session);
             _ordered = [.. _sessions.Values.OrderBy(one => one.Node)];
         }
@@ -296,6 +305,7 @@ internal sealed class Replicator(
                 SyncDone = syncDone,
                 HasUnmetMembers = _hasUnmetMembers,
                 IsFull = !replica.IsWritable,
+                HasGap = Gaps.IsOpen,
             }.Write(_message);
             Send(session, Lane.Prompt, _message.ToArray());
         }

@@ -77,6 +77,9 @@ internal sealed class StreamSender(IReplica replica, ReplicationOptions options)
     /// <summary>Up to when this node had written as the stream began. It may leave out what is older.</summary>
     public Stamp BegunAt { get; private set; }
 
+    /// <summary>Where the latest gap in this stream ends; zero if it has had none.</summary>
+    public Stamp GapEnd { get; private set; }
+
     public bool IsIdle(long now) => MayIdle && now - _activeAt >= options.IdleAfterMilliseconds;
 
     /// <summary>The connection is gone, or the peer pauses.</summary>
@@ -242,6 +245,7 @@ internal sealed class StreamSender(IReplica replica, ReplicationOptions options)
         if (position < 0 || (isNew && replica.Journal.End.Position - position > options.BacklogBytes))
         {
             (position, floor) = replica.Journal.Jump();
+            GapEnd = floor;
         }
 
         _origin = replica.Origin;

@@ -15,6 +15,9 @@ internal sealed class CoordinatorPlacement(RegionLayout layout, HashSet<ushort> 
 
     public IReadOnlyList<ushort> Peers { get; } = peers;
 
+    /// <summary>The nodes with a gap in a replication stream. They coordinate only if no other owner is available.</summary>
+    public IReadOnlyList<ushort> NodesWithGaps { get; init; } = [];
+
     public IReadOnlyList<ushort> RegionPeers { get; } = [.. peers.Where(layout.IsLocal)];
 
     /// <summary>The coordinator of a partition in this region; 0 for none. An owner that is still catching up is the last resort.</summary>
@@ -42,11 +45,16 @@ internal sealed class CoordinatorPlacement(RegionLayout layout, HashSet<ushort> 
 
     public bool IsSame(RegionLayout otherLayout, HashSet<ushort> otherReady) => ReferenceEquals(layout, otherLayout) && ready.SetEquals(otherReady);
 
-    private static ushort FirstOf(ReadOnlySpan<ushort> owners, HashSet<ushort> available, ushort except)
+    private ushort FirstOf(ReadOnlySpan<ushort> owners, HashSet<ushort> available, ushort except) =>
+        NodesWithGaps.Count > 0 && FirstOf(owners, available, except, NodesWithGaps) is > 0 and var complete
+            ? complete
+            : FirstOf(owners, available, except, avoided: null);
+
+    private static ushort FirstOf(ReadOnlySpan<ushort> owners, HashSet<ushort> available, ushort except, IReadOnlyList<ushort>? avoided)
     {
         foreach (ushort node in owners)
         {
-            if (node != except && available.Contains(node))
+            if (node != except && available.Contains(node) && avoided?.Contains(node) != true)
             {
                 return node;
             }

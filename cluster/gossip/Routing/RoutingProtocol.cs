@@ -60,6 +60,14 @@ internal sealed class RoutingProtocol : IPeerProtocol
     /// <summary>Active members that are connected and in step both ways, this node among them.</summary>
     public int MembersInStep { get; private set; }
 
+    /// <summary>See <see cref="ICommandRouter.HasGap"/>.</summary>
+    public bool HasGap => Owners.NodesWithGaps is { Count: > 0 } nodes && nodes.Contains(_self);
+
+    private bool HasSameGaps => Owners.NodesWithGaps.SequenceEqual(_streams.NodesWithGaps);
+
+    /// <summary>See <see cref="ICommandRouter.CompleteReplicaOf"/>.</summary>
+    public ushort CompleteReplicaOf(ushort partition) => _streams.CompleteReplicaOf(partition);
+
     public bool Takes(MessageKind kind) => kind is >= MessageKind.RoutedRequest and <= MessageKind.RoutedKeepAlive;
 
     public void Follow(ClusterView view, long now)
@@ -141,6 +149,10 @@ internal sealed class RoutingProtocol : IPeerProtocol
         {
             FallInStep();
         }
+        else if (!HasSameGaps)
+        {
+            UpdateOwners();
+        }
 
         Runs.Tick(now);
         Calls.Tick(now);
@@ -187,13 +199,14 @@ internal sealed class RoutingProtocol : IPeerProtocol
             ready.UnionWith(region);
         }
 
-        bool isSame = Owners.IsSame(_layout, ready);
+        bool isSame = Owners.IsSame(_layout, ready) && HasSameGaps;
         if (isSame && Owners.Peers.SequenceEqual(_steps.Keys))
         {
             return;
         }
 
-        (CoordinatorPlacement before, _owners) = (Owners, new CoordinatorPlacement(_layout, ready, [.. _steps.Keys], _self));
+        (CoordinatorPlacement before, _owners) =
+            (Owners, new CoordinatorPlacement(_layout, ready, [.. _steps.Keys], _self) { NodesWithGaps = _streams.NodesWithGaps });
         if (isSame && region.Length > before.RegionPeers.Count &&
             PartitionSet.All.Members.All(partition => before.Of(partition) == Owners.Of(partition)))
         {

@@ -765,6 +765,7 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
             {
                 Peer = peer.Node,
             }),
+            .. _replicator.Gaps.Figures,
             .. _reads.ReadFigures(),
             .. _publication.Figures,
             .. _replicator.Regions.ReadFigures(),

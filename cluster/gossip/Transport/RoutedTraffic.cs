@@ -67,6 +67,10 @@ internal sealed class RoutedTraffic : ICommandRouter, IRoutingSink
         return call;
     }
 
+    public bool HasGap => Protocol.HasGap;
+
+    public ushort CompleteReplicaOf(ushort partition) => Protocol.CompleteReplicaOf(partition);
+
     public void OnOwnersChange(Action changed) => _ownersChanged = changed;
 
     public void CountLocal() => Interlocked.Increment(ref _local);

@@ -103,7 +103,7 @@ internal readonly record struct AcknowledgeMessage(JournalCursor Cursor, long Sy
 }
 
 /// <summary><c>kind u8 | origin u32 | journal 16 | incarnation u16 | end i64 | holding u32 | applied vector |
-/// expired through u64 | sync asked u64 | sync done u64 | has unmet members u8 | is full u8 | contacts</c></summary>
+/// expired through u64 | sync asked u64 | sync done u64 | has unmet members u8 | is full u8 | has gap u8 | contacts</c></summary>
 /// <param name="Origin">Who writes.</param>
 /// <param name="End">Where its journal ends.</param>
 /// <param name="Holding">The version of what it holds (see HoldingMessage).</param>
@@ -125,6 +125,9 @@ internal readonly record struct StatusMessage(Origin Origin, JournalCursor End, 
     /// <summary>Whether its journal refuses writes, so that its peers' streams stall.</summary>
     public bool IsFull { get; init; }
 
+    /// <summary>Whether it lacks writes that a peer has and only repair can bring.</summary>
+    public bool HasGap { get; init; }
+
     /// <summary>Bounds what absent members can know. It is read after <see cref="Applied"/>.</summary>
     public ContactReport Contacts { get; init; } = ContactReport.Empty;
 
@@ -140,6 +143,7 @@ internal readonly record struct StatusMessage(Origin Origin, JournalCursor End, 
         writer.WriteUInt64(SyncDone);
         writer.WriteByte(HasUnmetMembers ? (byte)1 : (byte)0);
         writer.WriteByte(IsFull ? (byte)1 : (byte)0);
+        writer.WriteByte(HasGap ? (byte)1 : (byte)0);
         Contacts.Write(writer);
     }
 
@@ -151,6 +155,7 @@ internal readonly record struct StatusMessage(Origin Origin, JournalCursor End, 
             SyncDone = reader.ReadUInt64(),
             HasUnmetMembers = reader.ReadByte() == 1,
             IsFull = reader.ReadByte() == 1,
+            HasGap = reader.ReadByte() == 1,
             Contacts = ContactReport.Read(ref reader),
         };
 }

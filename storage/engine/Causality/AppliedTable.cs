@@ -49,6 +49,24 @@ internal sealed class AppliedTable
         }
     }
 
+    /// <inheritdoc cref="IPartitionStore.Gaps"/>
+    public VersionVector? Gaps
+    {
+        get
+        {
+            lock (_lock)
+            {
+                VersionVector? floors = null;
+                foreach ((Origin origin, StreamGap gap) in _gaps)
+                {
+                    (floors ??= new VersionVector()).Raise(origin, gap.Floor);
+                }
+
+                return floors;
+            }
+        }
+    }
+
     /// <summary>The newest stamp in it.</summary>
     public Stamp Newest
     {

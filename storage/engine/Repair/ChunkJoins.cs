@@ -46,6 +46,9 @@ internal sealed class ChunkJoins(
     private int _taken;
     private bool _isCached;
 
+    /// <summary>See <see cref="IPartitionStore.JoinAdditions"/>.</summary>
+    public bool AddsOnly { get; set; }
+
     private Preload Preload => _joins.Preload;
 
     private ValuePartJoins Parts => field ??= new ValuePartJoins(data, context, journal, _joins, commit, waits);
@@ -251,7 +254,7 @@ internal sealed class ChunkJoins(
         {
             if (RemovalChunks.ClearIn(partition, chunk) is { } clear)
             {
-                return IsKnown(clear) || TryClear(clear);
+                return AddsOnly || IsKnown(clear) || TryClear(clear);
             }
 
             ReadOnlySpan<byte> value = LargeValueRecord.ValueIn(data.Types, chunk);
@@ -404,7 +407,7 @@ internal sealed class ChunkJoins(
     /// <returns>False when the journal cannot take it.</returns>
     private bool TryJoin(ushort partition, in KeyChunk chunk, KeyEntry? entry, VersionVector theirs)
     {
-        if (FindLargeDelete(chunk, entry, theirs) is { } clear)
+        if (!AddsOnly && FindLargeDelete(chunk, entry, theirs) is { } clear)
         {
             if (!TryClear(clear))
             {
@@ -577,6 +580,11 @@ internal sealed class ChunkJoins(
 
     private void JoinRecord(ushort partition, ReadOnlySpan<byte> name, in StoredElement left, Cell? right, VersionVector theirs)
     {
+        if (AddsOnly && right is null)
+        {
+            return;
+        }
+
         RecordState mine = left.State.Unhidden();
         right?.HiddenThrough = Stamp.Zero;
         RecordState known = right is null ? mine : data.StoredTombstones.WithResets(mine, partition, name, left.Suffix, right);
@@ -586,6 +594,11 @@ internal sealed class ChunkJoins(
         context.Clears.Filter(partition, name, joined, isValue);
 
         RecordState state = StateOf(left.Suffix, mine, right, joined, partition);
+        if (AddsOnly && IsRemoval(mine, state))
+        {
+            return;
+        }
+
         if (IsSame(state, mine) || (known.Cell != mine.Cell && IsSame(state, known)))
         {
             return;
@@ -597,6 +610,9 @@ internal sealed class ChunkJoins(
         _newest = Stamp.Max(_newest, RecordCheck.NewestOf(joined));
         context.Mention(partition, joined, except: default);
     }
+
+    /// <summary>The TTL of a collection is never visible, but is added together with the elements.</summary>
+    private static bool IsRemoval(in RecordState before, in RecordState after) => !after.IsVisible && (before.IsVisible || !after.LiveDots().Any());
 
     /// <summary>Paged payloads are left out: the journal or the store has them already.</summary>
     private void WriteRecord(ushort partition, ReadOnlySpan<byte> name, byte[] suffix, Cell joined)

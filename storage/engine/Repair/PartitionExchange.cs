@@ -94,6 +94,8 @@ internal sealed class PartitionExchange(
 
     public bool IsUneven => context.Applied.IsUneven;
 
+    public VersionVector? Gaps => context.Applied.Gaps;
+
     public bool HasOwnVector(ushort partition) => context.Applied.HasOwnVector(partition);
 
     public IReadOnlyList<KeyDigest> ListKeys(ushort partition, ReadOnlySpan<byte> buckets) => [.. EnumerateKeys(partition, buckets.ToArray())];
@@ -116,6 +118,9 @@ internal sealed class PartitionExchange(
     public ApplyOutcome? JoinTogether(
         ushort partition, ReadOnlySpan<ReadOnlyMemory<byte>> chunks, VersionVector theirs, Func<bool> isWanted, bool mayWait) =>
         chunks.IsEmpty ? ApplyOutcome.Applied : Join(partition, new ChunkList(chunks[0].Span, chunks[1..]), theirs, isWanted, mayWait);
+
+    public ApplyOutcome? JoinAdditions(ushort partition, ReadOnlySpan<byte> chunk, VersionVector theirs, Func<bool> isWanted, bool mayWait) =>
+        Join(partition, new ChunkList(chunk), theirs, isWanted, mayWait, addsOnly: true);
 
     public bool Adopt(IReadOnlyList<ushort> partitions, VersionVector theirs)
     {
@@ -159,9 +164,10 @@ internal sealed class PartitionExchange(
         }
     }
 
-    private ApplyOutcome? Join(ushort partition, ChunkList chunks, VersionVector theirs, Func<bool>? isWanted, bool mayWait)
+    private ApplyOutcome? Join(ushort partition, ChunkList chunks, VersionVector theirs, Func<bool>? isWanted, bool mayWait, bool addsOnly = false)
     {
         ChunkJoins joins = _joins.Rent();
+        joins.AddsOnly = addsOnly;
         try
         {
             // A join in steps asks before each, but the caller is asked only once.

@@ -40,6 +40,26 @@ public sealed class CallRouterTests
     }
 
     [TestMethod]
+    public async Task Read_IsForwarded_OnlyWhileThisNodeHasAGap()
+    {
+        await using NodeRunner node = new(_router);
+        _router.HasGap = true;
+        _router.Change(2);
+        MemoryConnection client = node.Connect();
+        await client.SendAsync("BAG.PUT k a v\r\nPROBE.SIZE k\r\n");
+        Assert.AreEqual(":1\r\n", await client.ReceiveAsync(4));
+        FakeCall call = _router.TakeCalls().Single();
+        Assert.IsGreaterThan(0L, call.Command.After, "behind the client's own write");
+        call.Answer(":7\r\n");
+        Assert.AreEqual(":7\r\n", await client.ReceiveAsync(4));
+
+        _router.HasGap = false;
+        _router.Change(2);
+        Assert.AreEqual(":1\r\n", await node.ConverseAsync("PROBE.SIZE k\r\n"));
+        Assert.IsEmpty(_router.Calls);
+    }
+
+    [TestMethod]
     public async Task Command_ThatNobodyRuns_RunsHere_AndIsCounted()
     {
         _router.Owners = [2, 3];

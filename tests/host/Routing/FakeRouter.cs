@@ -26,6 +26,10 @@ internal sealed class FakeRouter : ICommandRouter
     /// <summary>The owner of some partitions, where it is not the first of all.</summary>
     public Dictionary<ushort, ushort> OwnerOf { get; } = [];
 
+    public bool HasGap { get; set; }
+
+    public ushort CompleteReplicaOf(ushort partition) => Owners[0];
+
     public ushort SoftOwnerOf(ushort partition, ushort except = 0) =>
         OwnerOf.TryGetValue(partition, out ushort owner) ? owner : Owners.FirstOrDefault(node => node != except);
 
