@@ -53,7 +53,7 @@ internal sealed class CallRouter : IDisposable
             return Broadcast(client, call);
         }
 
-        if (client.Lock is not { IsExclusive: true } && Order(client, call, input) == Route.Wait)
+        if (!TryEnterExclusively(client) && Order(client, call, input) == Route.Wait)
         {
             return Route.Wait;
         }
@@ -140,6 +140,25 @@ internal sealed class CallRouter : IDisposable
 
     public void Dispose() => _coordinators.Dispose();
 
+    /// <summary>Whether the call has an exclusive lock, and no change of the global prefixes has moved its keys since.</summary>
+    private bool TryEnterExclusively(ClientRouting client)
+    {
+        if (client.Lock is not { IsExclusive: true } held)
+        {
+            return false;
+        }
+
+        client.Guard.Enter(new CallPartitions { HasUnknown = true });
+        if (_coordinators.AreInEffect(held.Prefixes))
+        {
+            return true;
+        }
+
+        client.Guard.Leave();
+        client.Unlock();
+        return false;
+    }
+
     private Route Order(ClientRouting client, in Call call, ReadOnlySpan<byte> input)
     {
         if (call.Transaction is null)
@@ -156,10 +175,23 @@ internal sealed class CallRouter : IDisposable
 
     private Route Coordinate(ClientRouting client, in Call call, CallPartitions readSet, ReadOnlySpan<byte> input)
     {
-
-
         client.Begin(_context.Time);
+        if (_coordinators.IsChangingPrefixes)
+        {
+            return client.Await(PendingCall.AfterHandoff(_coordinators.WhenPrefixesAgree()));
+        }
+
+        if (readSet is { HasSeveralHomes: true, IsDivisible: false })
+        {
+            return client.Await(PendingCall.Fail(RoutingErrors.SeveralHomes));
+        }
+
         Destination destination = _coordinators.DestinationOf(readSet);
+        if (destination.Role == Role.GlobalCoordinator && (readSet.SpansCoordinators || client.UsesUndeclaredKeys))
+        {
+            _coordinators.KeepGlobal();
+        }
+
         readSet.HasUnknown |= client.UsesUndeclaredKeys || (call.IsScript && destination.Role == Role.GlobalCoordinator);
         client.Guard.Confinement = _coordinators.ConfinementOf(call, destination, readSet);
         if (destination.Role == Role.PartitionCoordinator && readSet.SpansCoordinators)
@@ -251,6 +283,7 @@ internal sealed class CallRouter : IDisposable
         ClientRouting client, ushort node, Destination role, CallPartitions readSet, CallPartitions partitions)
     {
         HandoffResult result = await _locker.AcquireExclusiveAsync(client, node, role, partitions);
+        client.Lock?.Prefixes = readSet.Prefixes;
         if (result == HandoffResult.Unavailable)
         {
             await CountRefusalAsync(client, node, _coordinators.AgreeAsync(node, role, readSet));

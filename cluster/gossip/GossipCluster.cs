@@ -111,7 +111,8 @@ internal sealed class GossipCluster : ICluster, IMessageRelay, ICommandRouter, I
     public ushort SoftOwnerOf(ushort partition, ushort except = 0) =>
         _replication.Router.SoftOwnerOf(partition, except);
 
-    public ushort CrossRegionCoordinatorOf(ushort partition, ushort except) => _replication.Router.CrossRegionCoordinatorOf(partition, except);
+    public ushort CrossRegionCoordinatorOf(ushort partition, ushort except, string? home) =>
+        _replication.Router.CrossRegionCoordinatorOf(partition, except, home);
 
     public IReadOnlyList<ushort> Peers => _replication.Router.Peers;
 

@@ -111,6 +111,8 @@ internal sealed class ClusterConfigCommands(ClusterParameters parameters, Cluste
         }
 
         values.Add((parameter, value));
-        return parameter.Name == Password ? null : ClusterParameters.WhyNotShared(parameter) ?? (value is null ? null : parameter.Set!(value, out _));
+        return parameter.Name == Password
+            ? null
+            : ClusterParameters.WhyNotShared(parameter) ?? (value is null ? null : parameter.Set!(value, out _) ?? parameter.CheckInCluster?.Invoke(value));
     }
 }

@@ -32,6 +32,11 @@ internal sealed class ConfigEditor(RuntimeConfig config, ConfigRewrite rewrite, 
                 return Refuse(name, "can't set immutable config");
             }
 
+            if (parameter.IsClusterWide && !value.AsSpan().SequenceEqual(Encoding.UTF8.GetBytes(parameter.Get())))
+            {
+                return Refuse(name, "all nodes need the same value; use CLUSTER CONFIG SET");
+            }
+
             if (!Utf8.IsValid(value))
             {
                 return Refuse(name, "argument must be UTF-8 text");

@@ -40,6 +40,12 @@ internal sealed record ConfigParameter(string Name, Func<string> Get, ParameterS
     /// <summary>Whether a change holds only once <see cref="Tls.NodeTls.Apply"/> has taken it.</summary>
     public bool IsOfTls { get; init; }
 
+    /// <summary>Whether only CLUSTER CONFIG may change it, because all nodes need the same value.</summary>
+    public bool IsClusterWide { get; init; }
+
+    /// <summary>Checks a valid value against the cluster's present state, for CLUSTER CONFIG SET. Returns the error, or null.</summary>
+    public Func<string, string?>? CheckInCluster { get; init; }
+
     /// <summary>A number within bounds.</summary>
     public static ConfigParameter Number(string name, Func<long> get, Action<long> set, long least, long most) => new(
         name,

@@ -86,6 +86,7 @@ internal static class ConfigTable
                 () => data.Sync == SyncMode.Interval ? "everysec" : WordOf(data.Sync),
                 v => data.Sync = v == "everysec" ? SyncMode.Interval : Enum.Parse<SyncMode>(v, ignoreCase: true))
                 with { Kept = SettingTable.Sync, Spelling = () => WordOf(data.Sync) },
+            RoutingParameters.Global(settings, cluster),
             UntilTheEnd("availability-zone", () => cluster.Current.View.Self.Zone),
             UntilTheEnd("dir", () => settings.DataDirectory, "can't set protected config"),
             new("maxmemory-clients",

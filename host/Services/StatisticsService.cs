@@ -40,5 +40,6 @@ internal sealed class StatisticsService(
         }
     }
 
-    private StatusSource ReadSource() => new(lifetime, clients, extensions, data.Figures, ClusterStatus.Of(cluster.Current), drift);
+    private StatusSource ReadSource() => new(
+        lifetime, clients, extensions, data.Figures, ClusterStatus.Of(cluster.Current), drift, cluster.Coordinators?.GlobalCoordinator ?? 0);
 }

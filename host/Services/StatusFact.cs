@@ -14,9 +14,10 @@ namespace Marekvs.Host.Services;
 /// <param name="Keyspace">Its data.</param>
 /// <param name="Cluster">Its cluster.</param>
 /// <param name="Drift">How it differs from the cluster-wide users and parameters.</param>
+/// <param name="GlobalCoordinator">The ID of its region's global coordinator, or 0.</param>
 internal sealed record StatusSource(
     NodeLifetime Lifetime, ClientRegistry Clients, LoadedExtensions Extensions, KeyspaceStatistics Keyspace, ClusterStatus Cluster,
-    ConfigurationDrift Drift);
+    ConfigurationDrift Drift, ushort GlobalCoordinator);
 
 /// <summary>A number that the node tells of itself, everywhere under one name.</summary>
 /// <param name="Path">Where it stands in <c>/status</c>: a group and a name in it.</param>

@@ -127,6 +127,12 @@ internal static class StatusFacts
             s => s.Cluster.LeastCopies),
         new("cluster.configurationDrift", "configuration_drift", "Cluster-wide users and parameters that are different on this node.",
             s => s.Drift.Count),
+        new("cluster.globalCoordinator", "cluster_global_coordinator",
+            "ID of the node that runs all read-modify-write commands of this region; 0 while each partition has its own coordinator.",
+            s => s.GlobalCoordinator)
+        {
+            Section = "cluster",
+        },
     ];
 
     private static StatusFact Counter(

@@ -348,14 +348,16 @@ internal static class SettingTable
         "none (each node increments locally, which is faster), or a list of key prefixes.");
 
     public static readonly Setting<IReadOnlyList<string>> GlobalPrefixes = new(
-        "routing.global", "MAREKVS_ROUTING_GLOBAL", "", Names,
+        "routing.global", "MAREKVS_ROUTING_GLOBAL", "", GlobalPrefixList.Shape,
         "Prefixes of keys that have one coordinator for all regions, such as locks that must be unique everywhere. " +
-        "Read-modify-write commands and deletes on them may wait for another region.");
+        "Each may name the coordinator's region, as in lock:,bull: home=eu. Read-modify-write commands and deletes on these keys " +
+        "wait for that region. CLUSTER CONFIG SET changes the list at run time.");
 
     public static readonly Setting<bool> LeadsAsOne = new(
         "routing.leads", "MAREKVS_ROUTING_LEADS", "auto", OneOf(("auto", true), ("spread", false)),
         "What happens once a command uses keys of several coordinators, as most scripts do: auto (switch to one global " +
-        "coordinator) or spread (keep partition coordinators, and run such commands on the node that receives them).");
+        "coordinator, until none has for 10 minutes) or spread (keep partition coordinators, and run such commands on the node " +
+        "that receives them).");
 
     public static readonly Setting<bool> RoutesInParallel = new(
         "routing.pipelines", "MAREKVS_ROUTING_PIPELINES", "ordered", OneOf(("ordered", false), ("parallel", true)),

@@ -1,4 +1,3 @@
-using System.Text;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Cluster.Coordination;
 using Marekvs.Host.Commands;
@@ -17,7 +16,7 @@ internal static class NodeRouting
         {
             SendsInParallel = settings.Get(SettingTable.RoutesInParallel),
             AllowsGlobalCoordinator = settings.Get(SettingTable.LeadsAsOne),
-            GlobalPrefixes = [.. settings.Get(SettingTable.GlobalPrefixes).Select(Encoding.UTF8.GetBytes)],
+            GlobalPrefixes = blueprint.Cluster.GlobalPrefixes,
         });
         var host = new RoutingHost(blueprint.Table, blueprint.Clients, () => blueprint.Extensions.Replication?.Acknowledgements is not null);
         var context = new RoutingContext(keyspace, host, rules, blueprint.Time, blueprint.Logs.CreateLogger("routing"));
@@ -32,7 +31,12 @@ internal static class NodeRouting
             return null;
         }
 
-        var coordinators = new Coordinators(executor.Context, router, blueprint.Shared.Open("routing"), blueprint.Cluster.Current.View.Self.Region);
+        var coordinators = new Coordinators(executor.Context, router, blueprint.Cluster.Current.View.Self.Region);
+        blueprint.Cluster.Coordinators = coordinators;
+        blueprint.Config.Changed += () => coordinators.ChangePrefixes(blueprint.Cluster.GlobalPrefixes);
+
+        // A peer may have delivered a cluster-wide value since the executor was created.
+        blueprint.Config.RaiseChanged();
         return new CallRouter(executor, coordinators, blueprint.Shared.Compare);
     }
 }

@@ -1,4 +1,5 @@
 using Marekvs.Abstractions.Cluster;
+using Marekvs.Cluster.Coordination;
 using Marekvs.Host.Commands;
 using Marekvs.Host.Connections;
 using Marekvs.Host.Settings;
@@ -22,6 +23,12 @@ internal sealed class NodeCluster(NodeSettings settings, ClientRegistry clients,
             clients.Zone = value.View.Self.Zone;
         }
     }
+
+    /// <summary>Null until routing has started, and on a standalone node.</summary>
+    public Coordinators? Coordinators { get; set; }
+
+    /// <summary>The value of <c>routing.global</c>.</summary>
+    public GlobalPrefixes GlobalPrefixes { get; set; } = GlobalPrefixes.Parse(string.Join(',', settings.Get(SettingTable.GlobalPrefixes)));
 
     /// <summary>Whether clients that look for a cluster without being told to are to find one.</summary>
     public bool ShowsCluster => Current.IsDistributed && settings.Get(SettingTable.ShowsCluster);

@@ -66,7 +66,7 @@ public sealed class InfoModule(
             new("commandstats", false, calls.WriteCommands),
             new("errorstats", true, calls.WriteErrors),
             new("latencystats", false, calls.WriteLatencies),
-            new("cluster", true, text =>
+            WithStatistics("cluster", (text, _) =>
             {
                 node.WriteCluster(text);
                 statistics.ReadDrift().ToList().ForEach(field => text.Add(field.Name, field.Value));

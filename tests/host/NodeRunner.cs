@@ -30,8 +30,8 @@ internal sealed class NodeRunner : IAsyncDisposable
 
     /// <param name="router">The way to other nodes; this one has the number 1.</param>
     /// <param name="isParallel">Whether commands of a pipeline go to all owners at once.</param>
-    /// <param name="policies">Allows a global coordinator, and records the switch to it.</param>
-    public NodeRunner(ICommandRouter? router = null, bool isParallel = false, ISharedMap? policies = null)
+    /// <param name="allowsGlobal">Whether the node may switch to a global coordinator.</param>
+    public NodeRunner(ICommandRouter? router = null, bool isParallel = false, bool allowsGlobal = false)
     {
         Probe = new ProbeModule();
         var bags = new BagModule();
@@ -68,9 +68,9 @@ internal sealed class NodeRunner : IAsyncDisposable
         Table = registry.ToTable();
         Nested.Open(Table, Clients);
         Clients.Users.Open(Table, [], "", []);
-        var rules = new RoutingRules(new RoutingSettings(true, []) { SendsInParallel = isParallel, AllowsGlobalCoordinator = policies is not null });
+        var rules = new RoutingRules(new RoutingSettings(true, []) { SendsInParallel = isParallel, AllowsGlobalCoordinator = allowsGlobal });
         Executor = new PeerExecutor(new RoutingContext(Keyspace, new RoutingHost(Table, Clients, () => false), rules, Time, NullLogger.Instance));
-        Coordinators = new Coordinators(Executor.Context, router ?? new FakeRouter { Owners = [1] }, policies ?? new MemorySharedMap(), region: "");
+        Coordinators = new Coordinators(Executor.Context, router ?? new FakeRouter { Owners = [1] }, region: "");
         Executor.Open(Coordinators);
         Dispatcher = new Dispatcher(_runner.Keyspace, Table, Clients, NullLogger<Dispatcher>.Instance)
         {

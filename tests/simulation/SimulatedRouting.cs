@@ -17,6 +17,7 @@ internal sealed class SimulatedRouting : SynchronizationContext, IRoutingHost, I
     private readonly RoutedTraffic _traffic;
     private readonly PeerExecutor _executor;
     private readonly Lazy<CallRouter> _router;
+    private Coordinators? _coordinators;
 
     public SimulatedRouting(SimulatedNode node, SimulationOptions options, Queue<Outgoing> outbox)
     {
@@ -28,7 +29,7 @@ internal sealed class SimulatedRouting : SynchronizationContext, IRoutingHost, I
         _router = new(() =>
         {
             node.Keyspace.Context.Cluster.Leads = partition => Protocol.Owners.Of(partition) == node.Number;
-            return new CallRouter(_executor, new Coordinators(context, _traffic, new MemorySharedMap(), node.Region));
+            return new CallRouter(_executor, _coordinators = new Coordinators(context, _traffic, node.Region));
         });
     }
 
@@ -37,6 +38,8 @@ internal sealed class SimulatedRouting : SynchronizationContext, IRoutingHost, I
     public PeerRequests Requests { get; }
 
     public CallRouter Router => _router.Value;
+
+    public bool IsGlobal => _coordinators?.IsGlobal == true;
 
     /// <summary>The clients that have commands in progress.</summary>
     public List<RoutedClient> Busy { get; } = [];
@@ -49,6 +52,13 @@ internal sealed class SimulatedRouting : SynchronizationContext, IRoutingHost, I
     ReadOnlySpan<byte> IRoutingHost.BusyError => default;
 
     bool IRoutingHost.HasRedisReplicas => false;
+
+    /// <summary>The node learns of a cluster-wide value of <c>routing.global</c>.</summary>
+    public void ChangePrefixes(GlobalPrefixes prefixes)
+    {
+        _ = Router;
+        Run(() => _coordinators!.ChangePrefixes(prefixes));
+    }
 
     public void Tick(long now)
     {

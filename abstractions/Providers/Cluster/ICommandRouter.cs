@@ -21,7 +21,8 @@ public interface ICommandRouter
     /// <summary>The node that coordinates the global keys of a partition for all regions; 0 when none can be reached.</summary>
     /// <param name="partition">0 to 4095.</param>
     /// <param name="except">A node that has refused; 0 for none.</param>
-    ushort CrossRegionCoordinatorOf(ushort partition, ushort except);
+    /// <param name="home">The region to prefer. Without one, or while it is unreachable, regions are tried in name order.</param>
+    ushort CrossRegionCoordinatorOf(ushort partition, ushort except, string? home);
 
     /// <summary>Sends a command to another node.</summary>
     /// <param name="node">Its number.</param>

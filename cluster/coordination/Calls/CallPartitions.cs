@@ -15,6 +15,15 @@ internal struct CallPartitions
     /// <summary>The partition of the first key with a global prefix.</summary>
     public ushort? OfGlobalKey { get; set; }
 
+    /// <summary>The home region of that key; null if its prefix names none.</summary>
+    public string? Home { get; set; }
+
+    /// <summary>Whether another global key has a different home.</summary>
+    public bool HasSeveralHomes { get; set; }
+
+    /// <summary>The global prefixes against which the keys were matched; null if there are no keys.</summary>
+    public GlobalPrefixes? Prefixes { get; set; }
+
     /// <summary>The number of known partitions; all but the first may be repeated.</summary>
     public readonly int Count => _first is null ? 0 : 1 + (_others?.Count ?? 0);
 
@@ -30,6 +39,15 @@ internal struct CallPartitions
     public static CallPartitions Of(ushort partition) => new() { _first = partition };
 
     public readonly bool Contains(ushort partition) => _first == partition || _others?.Contains(partition) == true;
+
+    public void Add(in CallPartitions other)
+    {
+        HasUnknown |= other.HasUnknown;
+        for (int i = 0; i < other.Count; i++)
+        {
+            Add(other[i]);
+        }
+    }
 
     public void Add(ushort partition)
     {

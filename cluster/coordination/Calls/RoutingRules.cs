@@ -7,7 +7,12 @@ namespace Marekvs.Cluster.Coordination;
 /// <summary>Decides from its arguments whether a call needs a coordinator, and for which partitions.</summary>
 internal sealed class RoutingRules(RoutingSettings settings)
 {
+    private volatile GlobalPrefixes _prefixes = settings.GlobalPrefixes;
+
     public RoutingSettings Settings => settings;
+
+    /// <summary>Only the handoff protocol changes them.</summary>
+    public GlobalPrefixes Prefixes { get => _prefixes; set => _prefixes = value; }
 
     /// <summary>Whether a command has one key, whatever its arguments are.</summary>
     public static bool HasOneKey(CommandSpec command) =>
@@ -178,9 +183,16 @@ internal sealed class RoutingRules(RoutingSettings settings)
     {
         ushort partition = KeyAddress.PartitionOf(key);
         partitions.Add(partition);
-        if (settings.IsGlobalKey(key))
+        if (!(partitions.Prefixes ??= _prefixes).Match(key, out string? home))
         {
-            partitions.OfGlobalKey ??= partition;
+            return;
         }
+
+        if (partitions.OfGlobalKey is null)
+        {
+            (partitions.OfGlobalKey, partitions.Home) = (partition, home);
+        }
+
+        partitions.HasSeveralHomes |= home != partitions.Home;
     }
 }

@@ -22,24 +22,20 @@ internal sealed record RoutingSettings(bool RoutesDestructive, IReadOnlyList<str
     /// <summary>Whether a call that spans coordinators switches a fully replicated region to a global coordinator.</summary>
     public bool AllowsGlobalCoordinator { get; init; }
 
-    /// <summary>The prefixes of global keys.</summary>
-    public byte[][] GlobalPrefixes { get; init; } = [];
+    /// <summary>The global coordinator ends once no call has needed it for this long.</summary>
+    public TimeSpan GlobalCoordinatorIdleTime { get; init; } = TimeSpan.FromMinutes(10);
 
-    public bool HasGlobalKeys => GlobalPrefixes.Length > 0;
+    /// <summary>The initial value of <see cref="RoutingRules.Prefixes"/>.</summary>
+    public GlobalPrefixes GlobalPrefixes { get; init; } = GlobalPrefixes.None;
 
     /// <summary>Whether the answers of any counters are to be unique.</summary>
     public bool RoutesCounters => _prefixes.Length > 0;
 
     /// <summary>Whether the answers of a counter are to be unique.</summary>
     /// <param name="name">The key.</param>
-    public bool IsCounterRouted(ReadOnlySpan<byte> name) => HasPrefix(name, _prefixes);
-
-    /// <summary>Whether a key has one coordinator for all regions.</summary>
-    public bool IsGlobalKey(ReadOnlySpan<byte> name) => HasPrefix(name, GlobalPrefixes);
-
-    private static bool HasPrefix(ReadOnlySpan<byte> name, byte[][] prefixes)
+    public bool IsCounterRouted(ReadOnlySpan<byte> name)
     {
-        foreach (byte[] prefix in prefixes)
+        foreach (byte[] prefix in _prefixes)
         {
             if (name.StartsWith(prefix))
             {

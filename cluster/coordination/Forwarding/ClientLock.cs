@@ -9,6 +9,9 @@ internal sealed class ClientLock(LockId id, Action<ClientLock> release)
 
     public bool IsExclusive { get; init; }
 
+    /// <summary>The global prefixes by which the coordinator of an exclusive lock was chosen.</summary>
+    public GlobalPrefixes? Prefixes { get; set; }
+
     /// <summary>The keys at each coordinator.</summary>
     public Dictionary<ushort, Share> Shares { get; } = [];
 

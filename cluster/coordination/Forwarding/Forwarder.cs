@@ -26,7 +26,7 @@ internal sealed class Forwarder(RoutingContext context, Coordinators coordinator
         Task? cached = CacheCounters(client.Session, call);
         int room = Math.Min(input.Length, Limits.RoutedPipelineBytesMax - arguments.Length);
         (int changes, client.CoordinatorChanges) = (client.CoordinatorChanges, 0);
-        if (room > 0 && CanBatch(call.Command))
+        if (room > 0 && (CanBatch(call.Command) || IsGlobalScript(call, partitions)))
         {
             var batch = new ForwardedBatch();
             batch.Add(node, destination, arguments, cached);
@@ -100,6 +100,11 @@ internal sealed class Forwarder(RoutingContext context, Coordinators coordinator
     public static bool CanBatch(CommandSpec command) => RoutingRules.HasOneKey(command) &&
         command.Has(CommandFlags.Write | CommandFlags.ReadOnly) && !command.Has(CommandFlags.Blocking | CommandFlags.RunsCommands);
 
+    /// <summary>A script on global keys is batched too: it would cost a round trip between regions, and it is never rolled back to run
+    /// elsewhere. Parallel pipelines order commands by their first key only, which is not enough for it.</summary>
+    private bool IsGlobalScript(in Call call, in CallPartitions keys) =>
+        call.IsScript && keys is { OfGlobalKey: not null, HasSeveralHomes: false } && !context.Rules.Settings.SendsInParallel;
+
     /// <summary>A delete must see what the coordinators of its keys wrote before they granted its lock.</summary>
     private RoutedCommand AfterGrants(RoutedCommand request, ClientRouting client) => client.Lock is not { } held
         ? request
@@ -141,16 +146,16 @@ internal sealed class Forwarder(RoutingContext context, Coordinators coordinator
     private bool TrySendBatch(
         ClientRouting client, ForwardedBatch batch, (ushort Node, Destination Role) first, CallPartitions partitions, ReadOnlySpan<byte> input)
     {
-        bool isOrdered = first.Role.Role != Role.Replica;
+        bool isOrdered = first.Role.Role != Role.Replica && !partitions.IsSeveral;
         var nodes = new Dictionary<ushort, ushort> { [partitions[0]] = first.Node };
         context.Host.ReadAhead(client.Session, input, call =>
         {
-            if (!CanBatch(call.Command))
+            CallPartitions key = context.Rules.PartitionsOf(call);
+            if (!CanBatch(call.Command) && !IsGlobalScript(call, key))
             {
                 return false;
             }
 
-            CallPartitions key = context.Rules.PartitionsOf(call);
             if (FindReceiver(client, call, key) is not var (node, destination) || (!nodes.TryAdd(key[0], node) && nodes[key[0]] != node))
             {
                 return false;
@@ -169,8 +174,8 @@ internal sealed class Forwarder(RoutingContext context, Coordinators coordinator
             else
             {
                 batch.Add(node, destination, Encode(client.Session, call, destination), CacheCounters(client.Session, call));
-                partitions.Add(key[0]);
-                isOrdered &= destination.Role != Role.Replica;
+                partitions.Add(key);
+                isOrdered &= destination.Role != Role.Replica && !key.IsSeveral;
             }
 
             return batch.Count < Limits.RoutedPipelineCommandsMax;

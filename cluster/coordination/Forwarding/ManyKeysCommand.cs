@@ -54,7 +54,7 @@ internal sealed class ManyKeysCommand
             CallPartitions readSet = rules.PartitionsOf(_keys[from]) with { IsDivisible = true };
             Destination destination = coordinators.DestinationOf(readSet);
             ushort node = coordinators.CoordinatorOf(destination);
-            for (to = from + 1; to < _keys.Length && PopPart.ReceiverOf(_keys[to], coordinators, rules) == (node, destination.Role); to++)
+            for (to = from + 1; to < _keys.Length && PopPart.ReceiverOf(_keys[to], coordinators, rules) == (node, destination.Role, destination.Home); to++)
             {
                 readSet.Add(rules.PartitionsOf(_keys[to])[0]);
             }
@@ -78,9 +78,9 @@ internal sealed class ManyKeysCommand
 /// <summary>The part of a multi-key pop for one coordinator.</summary>
 internal readonly record struct PopPart(ushort Node, Destination Destination, CallPartitions ReadSet, byte[] Arguments)
 {
-    public static (ushort Node, Role Role) ReceiverOf(ReadOnlySpan<byte> key, Coordinators coordinators, RoutingRules rules)
+    public static (ushort Node, Role Role, string? Home) ReceiverOf(ReadOnlySpan<byte> key, Coordinators coordinators, RoutingRules rules)
     {
         Destination destination = coordinators.DestinationOf(rules.PartitionsOf(key));
-        return (coordinators.CoordinatorOf(destination), destination.Role);
+        return (coordinators.CoordinatorOf(destination), destination.Role, destination.Home);
     }
 }

@@ -15,6 +15,9 @@ internal sealed record PendingCall(ushort Node, Task<RoutedReply> Reply) : IRout
     /// <summary>As <see cref="After"/>, but fails the call if the handoff times out.</summary>
     public static PendingCall AfterHandoff(Task<HandoffResult> handoff) => new(0, WaitForHandoffAsync(handoff));
 
+    public static PendingCall Fail(ReadOnlySpan<byte> error) =>
+        new(0, Task.FromResult(new RoutedReply(RoutedEnd.Answered, RoutingErrors.AsReply(error), 0)));
+
     /// <summary>Sends a command once a task, if any, has completed.</summary>
     public static IRoutedCall Send(ICommandRouter router, ushort node, RoutedCommand command, Task? first) =>
         first is null ? router.Send(node, command) : new PendingCall(node, SendAsync(router, node, command, first));

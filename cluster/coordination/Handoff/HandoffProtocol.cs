@@ -8,19 +8,22 @@ namespace Marekvs.Cluster.Coordination;
 /// Ensures that at most one connected node acts as the coordinator of a key, and that it has its predecessor's writes. A state machine
 /// without tasks, timers or a clock; DESIGN.md has the algorithm.
 /// </summary>
-/// <remarks>One thread at a time calls it. Any thread may use <see cref="Holds"/>, <see cref="IsGlobal"/> and <see cref="Epoch"/>.
-/// </remarks>
+/// <remarks>One thread at a time calls it. Any thread may use <see cref="Holds"/>, <see cref="IsGlobal"/>, <see cref="IsChangingPrefixes"/>
+/// and <see cref="Epoch"/>.</remarks>
 internal sealed class HandoffProtocol
 {
     private readonly IHandoffNode _node;
     private readonly ILogger _logger;
-    private readonly RoleClaim[] _claims;
-    private readonly RegionPoll _probe;
-    private readonly RegionPoll _announcement;
+    private readonly PeerPoll _probe;
+    private readonly PeerPoll _announcement;
+    private readonly PrefixHandoff _prefixes;
 
     /// <summary>Each is polled with the time until it returns true.</summary>
     private readonly List<Func<long, bool>> _waits = [];
-    private volatile bool _isAdopted;
+
+    /// <summary>One for each regional role, and one for each home of the global prefixes.</summary>
+    private volatile RoleClaim[] _claims;
+    private volatile uint _generation;
     private volatile int _epoch;
     private int _disagreementEpoch = -1;
     private long _probeUntil;
@@ -28,24 +31,37 @@ internal sealed class HandoffProtocol
     public HandoffProtocol(IHandoffNode node, ILogger logger)
     {
         (_node, _logger) = (node, logger);
-        _claims = [.. Roles.Select(role => new RoleClaim(role, node, Tick, logger))];
-        _probe = new RegionPoll(new ProbeRequest(), node, Tick);
-        _announcement = new RegionPoll(new AdoptRequest(), node, Tick);
+        _probe = new PeerPoll(new ProbeRequest(), node, Tick);
+        _announcement = new PeerPoll(new AdoptRequest(), node, Tick);
+        _prefixes = new PrefixHandoff(node, Tick, logger);
+        _claims = [new(Role.PartitionCoordinator, home: null, node, Tick, logger), new(Role.GlobalCoordinator, home: null, node, Tick, logger)];
+        FollowHomes();
     }
 
     /// <summary>The exclusive roles.</summary>
     public static IReadOnlyList<Role> Roles { get; } = [Role.PartitionCoordinator, Role.GlobalCoordinator, Role.CrossRegionCoordinator];
 
+    /// <summary>Counts the region's switches to the global coordinator and back, so it is odd while there is one. The highest wins.</summary>
+    public uint Generation => _generation;
+
     /// <summary>The placement policy: whether the global coordinator replaces the partition coordinators.</summary>
-    public bool IsGlobal => _isAdopted && _node.CanUseGlobal;
+    public bool IsGlobal => uint.IsOddInteger(_generation) && _node.CanUseGlobal;
+
+    /// <summary>Whether coordinated calls have to wait for <see cref="AwaitPrefixes"/>.</summary>
+    public bool IsChangingPrefixes => _prefixes.IsPending;
 
     /// <summary>Counts changes of placement and policy.</summary>
     public int Epoch => _epoch;
 
     /// <summary>Whether <see cref="Tick"/> has work to do.</summary>
-    public bool IsBusy => _waits.Count > 0 || Array.Exists(_claims, static claim => claim.IsPending) || (IsGlobal && !_announcement.IsComplete);
+    public bool IsBusy => _waits.Count > 0 || Array.Exists(_claims, static claim => claim.IsPending) || !IsAnnounced || _prefixes.IsPending;
 
-    public bool Holds(Destination role) => _claims[(int)role.Role].Held.Contains(role.Partition);
+    private bool HasSwitched => _generation > 0 && _node.CanUseGlobal;
+
+    /// <summary>Whether the region's connected nodes have this node's generation, or a later one.</summary>
+    private bool IsAnnounced => !HasSwitched || _announcement.IsComplete;
+
+    public bool Holds(Destination role) => ClaimOf(role)?.Held.Contains(role.Partition) == true;
 
     /// <summary>Placement or the connected peers may have changed.</summary>
     public void Follow(long now)
@@ -55,30 +71,38 @@ internal sealed class HandoffProtocol
         _node.Reroute();
     }
 
-    /// <summary>Switches this node to the global coordinator, permanently.</summary>
-    public void Adopt(long now)
+    /// <summary>Switches the region back to partition coordinators, if this node is its global coordinator.</summary>
+    public void EndGlobal(long now)
     {
-        if (!_isAdopted)
+        if (IsGlobal && Holds(Destination.Global))
         {
-            _isAdopted = true;
-            _logger.LogInformation(
-                "A command used keys of several coordinators: all read-modify-write commands now run on one global coordinator");
+            Adopt(_generation + 1, now);
+        }
+    }
+
+    /// <summary>Routes by other global prefixes, once the connected nodes have them too.</summary>
+    public void ChangePrefixes(GlobalPrefixes prefixes, long now)
+    {
+        if (prefixes.Text != _node.Prefixes.Text)
+        {
+            _prefixes.Begin(prefixes, now);
+            FollowHomes();
             Follow(now);
         }
     }
 
     public void Tick(long now)
     {
-        if (!_isAdopted && now < _probeUntil)
+        if (now < _probeUntil)
         {
             _probe.Tick(now);
             if (_probe is { IsComplete: true, IsUnsupported: false })
             {
-                Adopt(now);
+                Adopt(_generation | 1, now);
             }
         }
 
-        if (IsGlobal)
+        if (HasSwitched)
         {
             _announcement.Tick(now);
         }
@@ -88,16 +112,16 @@ internal sealed class HandoffProtocol
         }
 
         // A claim makes peers return blocked calls to their senders, which must know of the global coordinator by then.
-        foreach (Role role in Roles.Where(role => role != Role.GlobalCoordinator || !IsGlobal || _announcement.IsComplete))
+        foreach (RoleClaim claim in _claims.Where(claim => claim.Role != Role.GlobalCoordinator || IsAnnounced))
         {
-            _claims[(int)role].Tick(now);
+            claim.Tick(now);
         }
 
+        _prefixes.Tick(now);
         _waits.RemoveAll(wait => wait(now));
         if (now >= _probeUntil || _probe.IsUnsupported)
         {
-            _probeUntil = 0;
-            _probe.Reset();
+            EndProbe();
         }
     }
 
@@ -110,44 +134,58 @@ internal sealed class HandoffProtocol
             return;
         }
 
-        if (request is AdoptRequest or ClaimRequest { Role: Role.GlobalCoordinator })
+        if (_node.Supports(Role.GlobalCoordinator))
         {
-            Adopt(now);
+            Adopt(request.Generation, now);
         }
 
-        if (request is ClaimRequest claim)
+        switch (request)
         {
-            Grant(claim, reply, now);
-            return;
+            case ClaimRequest claim:
+                Grant(claim, reply, now);
+                break;
+            case PrefixRequest prefixes when _prefixes.Drain(prefixes) is { } isDrained:
+                When(_ => isDrained(), () => reply(new HandoffReply(HandoffAnswer.Yes)), now);
+                break;
+            case LocateRequest locate:
+                reply(new HandoffReply(HandoffAnswer.Yes, _node.CoordinatorOf(new(locate.Role, locate.Partition, locate.Home))));
+                break;
+            default:
+                reply(new HandoffReply(request is PrefixRequest ? HandoffAnswer.No : HandoffAnswer.Yes));
+                break;
         }
-
-        reply(new HandoffReply(
-            HandoffAnswer.Yes, request is LocateRequest locate ? _node.CoordinatorOf(new(locate.Role, locate.Partition)) : null));
     }
 
     /// <summary>Waits until this node holds a role, or placement no longer assigns it here.</summary>
     public void AwaitRole(Destination role, Action<HandoffResult> done, long now)
     {
-        RoleClaim claim = _claims[(int)role.Role];
-        if (!claim.Assigned.Contains(role.Partition))
+        if (!IsAssigned(role))
         {
             Assign(now);
         }
 
-        Await(() => Holds(role) || !claim.Assigned.Contains(role.Partition) ? HandoffResult.Done : null, done, now);
+        Await(() => Holds(role) || !IsAssigned(role) ? HandoffResult.Done : null, done, now);
     }
 
     /// <summary>Switches the region to the global coordinator, and waits until all its connected nodes route there.</summary>
     public void AwaitGlobal(Action<HandoffResult> done, long now)
     {
-        _probeUntil = _node.CanUseGlobal ? now + Limits.HandoffMillisecondsMax : 0;
+        // A node that had missed a switch back learns of it meanwhile. Its call is then routed again, and asks again.
+        uint wanted = _generation | 1;
+        _probeUntil = _node.CanUseGlobal && !IsGlobal ? now + Limits.HandoffMillisecondsMax : 0;
         Await(
-            () => IsGlobal ? (_announcement.IsComplete ? HandoffResult.Done : null)
-                : !_node.CanUseGlobal || _probe.IsUnsupported ? HandoffResult.Unavailable
+            () => !_node.CanUseGlobal || _probe.IsUnsupported ? HandoffResult.Unavailable
+                : _generation >= wanted && IsAnnounced ? HandoffResult.Done
                 : null,
             done, now);
         Tick(now);
     }
+
+    /// <summary>Waits until the region's connected nodes know of the last switch that this node knows of.</summary>
+    public void AwaitAnnouncement(Action<HandoffResult> done, long now) => Await(() => IsAnnounced ? HandoffResult.Done : null, done, now);
+
+    /// <summary>Waits until the connected nodes route by this node's global prefixes.</summary>
+    public void AwaitPrefixes(Action<HandoffResult> done, long now) => Await(() => _prefixes.IsPending ? null : HandoffResult.Done, done, now);
 
     /// <summary>Waits until a peer that refused a call names the same coordinator as this node.</summary>
     public void AwaitAgreement(ushort peer, Destination role, Action<HandoffResult> done, long now)
@@ -162,7 +200,7 @@ internal sealed class HandoffProtocol
                 return;
             }
 
-            _node.Send(peer, new LocateRequest(role.Role, role.Partition), Compare);
+            _node.Send(peer, new LocateRequest(role.Role, role.Partition) { Home = role.Home }, Compare);
         }
 
         void Compare(HandoffReply reply, long at)
@@ -183,25 +221,77 @@ internal sealed class HandoffProtocol
         }
     }
 
+    private void Adopt(uint generation, long now)
+    {
+        if (generation <= _generation)
+        {
+            return;
+        }
+
+        bool wasGlobal = IsGlobal;
+        _generation = generation;
+        if (IsGlobal && !wasGlobal)
+        {
+            _logger.LogInformation(
+                "A command used keys of several coordinators: all read-modify-write commands now run on one global coordinator");
+        }
+        else if (wasGlobal && !IsGlobal)
+        {
+            _logger.LogInformation("The global coordinator was no longer needed: read-modify-write commands run on partition coordinators again");
+        }
+
+        EndProbe();
+        _announcement.Reset();
+        Follow(now);
+    }
+
+    private void EndProbe()
+    {
+        _probeUntil = 0;
+        _probe.Reset();
+    }
+
+    private RoleClaim? ClaimOf(Destination role)
+    {
+        foreach (RoleClaim claim in _claims)
+        {
+            if (claim.Role == role.Role && claim.Home == role.Home)
+            {
+                return claim;
+            }
+        }
+
+        return null;
+    }
+
+    private bool IsAssigned(Destination role) => ClaimOf(role)?.Assigned.Contains(role.Partition) == true;
+
+    private void FollowHomes() => _claims =
+    [
+        .. _claims.Where(static claim => claim.Role != Role.CrossRegionCoordinator),
+        .. _node.Prefixes.Homes.Select(home =>
+            ClaimOf(new(Role.CrossRegionCoordinator, 0, home)) ?? new RoleClaim(Role.CrossRegionCoordinator, home, _node, Tick, _logger)),
+    ];
+
     private void Assign(long now)
     {
         Role unused = IsGlobal ? Role.PartitionCoordinator : Role.GlobalCoordinator;
-        foreach (Role role in Roles)
+        foreach (RoleClaim claim in _claims)
         {
-            _claims[(int)role].Assign(role == unused || !_node.Supports(role) ? PartitionSet.None : AssignedHere(role), now);
+            claim.Assign(claim.Role == unused || !_node.Supports(claim.Role) ? PartitionSet.None : AssignedHere(claim.Role, claim.Home), now);
         }
 
         Tick(now);
     }
 
-    private PartitionSet AssignedHere(Role role) =>
-        role != Role.GlobalCoordinator ? PartitionSet.Where(partition => _node.CoordinatorOf(new(role, partition)) == _node.Self)
+    private PartitionSet AssignedHere(Role role, string? home) =>
+        role != Role.GlobalCoordinator ? PartitionSet.Where(partition => _node.CoordinatorOf(new(role, partition, home)) == _node.Self)
         : _node.CoordinatorOf(Destination.Global) == _node.Self ? PartitionSet.All
         : PartitionSet.None;
 
     private void Grant(ClaimRequest claim, Action<HandoffReply> reply, long now)
     {
-        if (claim.Partitions.Members.Any(partition => _node.CoordinatorOf(new(claim.Role, partition)) != claim.Claimant))
+        if (claim.Partitions.Members.Any(partition => _node.CoordinatorOf(new(claim.Role, partition, claim.Home)) != claim.Claimant))
         {
             reply(new HandoffReply(HandoffAnswer.No, claim.Role == Role.GlobalCoordinator ? _node.CoordinatorOf(Destination.Global) : null));
             return;
@@ -210,9 +300,9 @@ internal sealed class HandoffProtocol
         // The provider may not have reported its new placement yet.
         Assign(now);
 
-        // A node that has just joined must learn of the global coordinator before it could act as a partition coordinator.
+        // A claimant that has missed a switch must learn of it first, and then discards the grant for a role that no longer exists.
         Func<bool> isDrained = _node.Drain(claim.Partitions);
-        When(_ => isDrained() && (!IsGlobal || _announcement.HasAnswered(claim.Claimant)), () => reply(new HandoffReply(HandoffAnswer.Yes)), now);
+        When(_ => isDrained() && (!HasSwitched || _announcement.HasAnswered(claim.Claimant)), () => reply(new HandoffReply(HandoffAnswer.Yes)), now);
     }
 
     private void Await(Func<HandoffResult?> poll, Action<HandoffResult> done, long now)

@@ -10,6 +10,9 @@ internal interface IHandoffNode
     /// <summary>Whether the settings allow a global coordinator and the region is fully replicated.</summary>
     bool CanUseGlobal { get; }
 
+    /// <summary>The prefixes by which calls are routed.</summary>
+    GlobalPrefixes Prefixes { get; set; }
+
     /// <summary>Whether the settings enable a role.</summary>
     bool Supports(Role role);
 
@@ -19,7 +22,8 @@ internal interface IHandoffNode
     /// <summary>The node that placement assigns a role to; 0 if none is reachable.</summary>
     ushort CoordinatorOf(Destination destination);
 
-    /// <summary>Sends a request. Its reply arrives later, once, and only after this node has applied the peer's earlier writes.</summary>
+    /// <summary>Sends a request with the current generation. Its reply arrives later, once, and only after this node has applied the
+    /// peer's earlier writes.</summary>
     void Send(ushort peer, HandoffRequest request, ReplyHandler replied);
 
     /// <summary>Returns a test for whether the coordinated calls now running on some partitions have ended.</summary>

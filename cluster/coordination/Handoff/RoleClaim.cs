@@ -7,14 +7,19 @@ namespace Marekvs.Cluster.Coordination;
 /// <summary>This node's claim to one role. It holds a partition once every peer has granted it since placement assigned it here.
 /// </summary>
 /// <param name="role">The role.</param>
+/// <param name="home">Its <see cref="Destination.Home"/>.</param>
 /// <param name="node">The node.</param>
 /// <param name="advance">Advances the whole protocol after a reply.</param>
 /// <param name="logger">Receives warnings.</param>
-internal sealed class RoleClaim(Role role, IHandoffNode node, Action<long> advance, ILogger logger)
+internal sealed class RoleClaim(Role role, string? home, IHandoffNode node, Action<long> advance, ILogger logger)
 {
     private Dictionary<ushort, Peer> _peers = [];
     private volatile PartitionSet _held = PartitionSet.None;
     private long _since;
+
+    public Role Role => role;
+
+    public string? Home => home;
 
     /// <summary>The partitions that placement assigns to this node.</summary>
     public PartitionSet Assigned { get; private set; } = PartitionSet.None;
@@ -58,7 +63,7 @@ internal sealed class RoleClaim(Role role, IHandoffNode node, Action<long> advan
             else if (missing.Count > 0 && peer.Requested is null && now >= peer.RetryAt)
             {
                 peer.Requested = missing;
-                node.Send(number, new ClaimRequest(role, node.Self, missing), (reply, at) => Receive(peer, reply, at));
+                node.Send(number, new ClaimRequest(role, node.Self, missing) { Home = home }, (reply, at) => Receive(peer, reply, at));
             }
 
             granted = granted.Intersect(peer.Granted);

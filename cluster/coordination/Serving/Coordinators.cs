@@ -1,7 +1,5 @@
 using System.Collections.Concurrent;
-using System.Text;
 using Marekvs.Abstractions.Cluster;
-using Microsoft.Extensions.Logging;
 
 namespace Marekvs.Cluster.Coordination;
 
@@ -9,38 +7,39 @@ namespace Marekvs.Cluster.Coordination;
 /// lock, a timer and the provider's transport.</summary>
 internal sealed class Coordinators : IHandoffNode, IDisposable
 {
+    /// <summary>How often the use of the global coordinator is checked within its idle time.</summary>
+    private const int IdleChecks = 20;
+
     private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(2);
 
     private readonly RoutingContext _context;
     private readonly RoutingSettings _settings;
-    private readonly ISharedMap _policies;
-    private readonly byte[] _policyKey;
     private readonly HandoffProtocol _protocol;
     private readonly ConcurrentDictionary<long, CallGuard> _peerCalls = new();
     private readonly Lock _lock = new();
     private readonly ITimer _timer;
+    private readonly ITimer _idleTimer;
     private readonly long _started;
     private long _lastPeerCall;
     private bool _isTimerSet;
     private bool _isDisposed;
-    private bool _isPolicyStored;
+    private volatile bool _wasGlobalNeeded;
+    private int _idleChecks;
 
     /// <param name="context">The node.</param>
     /// <param name="router">Placement and transport.</param>
-    /// <param name="policies">Records the regions that have switched to a global coordinator.</param>
     /// <param name="region">This node's region.</param>
-    public Coordinators(RoutingContext context, ICommandRouter router, ISharedMap policies, string region)
+    public Coordinators(RoutingContext context, ICommandRouter router, string region)
     {
-        (_context, _settings, Router, _policies) = (context, context.Rules.Settings, router, policies);
+        (_context, _settings, Router) = (context, context.Rules.Settings, router);
         (Self, _started) = (context.Keyspace.Origin.Node, context.Time.GetTimestamp());
-        _policyKey = Encoding.UTF8.GetBytes(region.Length == 0 ? "lead" : $"lead:{region}");
         IsInNamedRegion = region.Length > 0;
         _protocol = new HandoffProtocol(this, context.Logger);
         Locks = new LockTable(
             context.Time, node => node == Self || router.Peers.Contains(node), () => DrainCalls(PartitionSet.All));
         _timer = context.Time.CreateTimer(_ => Run(Tick), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
-        policies.OnChange(ReadPolicy);
-        ReadPolicy();
+        TimeSpan interval = _settings.GlobalCoordinatorIdleTime / IdleChecks;
+        _idleTimer = context.Time.CreateTimer(_ => Run(EndGlobalIfIdle), null, interval, interval);
     }
 
     public ushort Self { get; }
@@ -59,21 +58,44 @@ internal sealed class Coordinators : IHandoffNode, IDisposable
     /// <inheritdoc cref="HandoffProtocol.Epoch"/>
     public int Epoch => _protocol.Epoch;
 
+    /// <summary>The region's global coordinator; 0 while it has none.</summary>
+    public ushort GlobalCoordinator => IsGlobal ? CoordinatorOf(Destination.Global) : (ushort)0;
+
+    /// <inheritdoc cref="HandoffProtocol.IsChangingPrefixes"/>
+    public bool IsChangingPrefixes => _protocol.IsChangingPrefixes;
+
+    GlobalPrefixes IHandoffNode.Prefixes { get => _context.Rules.Prefixes; set => _context.Rules.Prefixes = value; }
+
     private IEnumerable<CallGuard> Guards => _context.Host.Clients.Select(static client => client.Guard).Concat(_peerCalls.Values);
 
     /// <inheritdoc cref="HandoffProtocol.Follow"/>
     public void Follow() => Run(_protocol.Follow);
 
+    /// <inheritdoc cref="HandoffProtocol.ChangePrefixes"/>
+    public void ChangePrefixes(GlobalPrefixes prefixes) => Run(now => _protocol.ChangePrefixes(prefixes, now));
+
+    /// <summary>Whether a call that was routed by some prefixes may start. It must have entered its guard.</summary>
+    public bool AreInEffect(GlobalPrefixes? prefixes) => !IsChangingPrefixes && (prefixes is null || prefixes == _context.Rules.Prefixes);
+
+    /// <summary>Keeps the global coordinator, if this node is it, for another idle time.</summary>
+    public void KeepGlobal()
+    {
+        if (!_wasGlobalNeeded)
+        {
+            _wasGlobalNeeded = true;
+        }
+    }
+
     public bool Supports(Role role) => role switch
     {
         Role.GlobalCoordinator => _settings.RoutesDestructive && _settings.AllowsGlobalCoordinator,
-        Role.CrossRegionCoordinator => _settings.HasGlobalKeys,
+        Role.CrossRegionCoordinator => _settings.RoutesDestructive,
         _ => true,
     };
 
     /// <summary>The role that serializes a call with this read set.</summary>
     public Destination DestinationOf(in CallPartitions readSet) =>
-        readSet.OfGlobalKey is { } partition ? new(Role.CrossRegionCoordinator, partition)
+        readSet.OfGlobalKey is { } partition ? new(Role.CrossRegionCoordinator, partition, readSet.Home)
         : IsGlobal ? Destination.Global
         : new(Role.PartitionCoordinator, readSet[0]);
 
@@ -82,7 +104,7 @@ internal sealed class Coordinators : IHandoffNode, IDisposable
     /// <summary>The coordinator if one node is left out.</summary>
     public ushort CoordinatorOf(Destination destination, ushort except) => destination.Role switch
     {
-        Role.CrossRegionCoordinator => Router.CrossRegionCoordinatorOf(destination.Partition, except),
+        Role.CrossRegionCoordinator => Router.CrossRegionCoordinatorOf(destination.Partition, except, destination.Home),
         Role.GlobalCoordinator => Router.SoftOwnerOf(Destination.Global.Partition, except),
         _ => Router.SoftOwnerOf(destination.Partition, except),
     };
@@ -91,12 +113,13 @@ internal sealed class Coordinators : IHandoffNode, IDisposable
     /// <param name="guard">The call's guard, which is entered on success.</param>
     /// <param name="destination">Its role.</param>
     /// <param name="readSet">Its read set.</param>
-    /// <param name="missing">On failure, a role that this node does not hold.</param>
+    /// <param name="missing">On failure, a role that this node does not hold, unless the global prefixes have changed.</param>
     public bool TryEnter(CallGuard guard, Destination destination, in CallPartitions readSet, out Destination missing)
     {
-        guard.Enter(readSet);
+        // At the global coordinator a script may use any key, so every handoff has to wait for it.
+        guard.Enter(readSet with { HasUnknown = readSet.HasUnknown || destination.Role == Role.GlobalCoordinator });
         missing = destination;
-        for (int i = 1; _protocol.Holds(missing); i++)
+        for (int i = 1; AreInEffect(readSet.Prefixes) && _protocol.Holds(missing); i++)
         {
             if (!readSet.IsDivisible || i >= readSet.Count)
             {
@@ -139,10 +162,17 @@ internal sealed class Coordinators : IHandoffNode, IDisposable
     /// <inheritdoc cref="HandoffProtocol.AwaitGlobal"/>
     public Task<HandoffResult> WhenGlobal() => Await<HandoffResult>(_protocol.AwaitGlobal);
 
+    /// <inheritdoc cref="HandoffProtocol.AwaitAnnouncement"/>
+    public Task<HandoffResult> WhenAnnounced() => Await<HandoffResult>(_protocol.AwaitAnnouncement);
+
+    /// <inheritdoc cref="HandoffProtocol.AwaitPrefixes"/>
+    public Task<HandoffResult> WhenPrefixesAgree() => Await<HandoffResult>(_protocol.AwaitPrefixes);
+
     /// <summary>Waits until a peer that refused a call names the same coordinators for it as this node.</summary>
     /// <returns>False if the call has to do without that peer.</returns>
     public async Task<bool> AgreeAsync(ushort peer, Destination destination, CallPartitions readSet)
     {
+        await WhenPrefixesAgree();
         bool isDivided = readSet.IsDivisible && destination.Role != Role.GlobalCoordinator;
         for (int i = 0; i < (isDivided ? readSet.Count : 1); i++)
         {
@@ -184,14 +214,19 @@ internal sealed class Coordinators : IHandoffNode, IDisposable
         {
             _isDisposed = true;
             _timer.Dispose();
+            _idleTimer.Dispose();
         }
     }
 
-    void IHandoffNode.Send(ushort peer, HandoffRequest request, ReplyHandler replied) => _context.Host.Queue(new Work(async () =>
+    void IHandoffNode.Send(ushort peer, HandoffRequest request, ReplyHandler replied)
     {
-        RoutedReply reply = await Router.Send(peer, HandoffMessages.Write(request)).Reply;
-        Run(now => replied(HandoffMessages.Read(reply, Router.Peers.Contains(peer)), now));
-    }));
+        RoutedCommand command = HandoffMessages.Write(request with { Generation = _protocol.Generation });
+        _context.Host.Queue(new Work(async () =>
+        {
+            RoutedReply reply = await Router.Send(peer, command).Reply;
+            Run(now => replied(HandoffMessages.Read(reply, Router.Peers.Contains(peer)), now));
+        }));
+    }
 
     Func<bool> IHandoffNode.Drain(PartitionSet partitions)
     {
@@ -217,10 +252,9 @@ internal sealed class Coordinators : IHandoffNode, IDisposable
 
     private async Task<HandoffResult> LockExclusivelyAsync(LockId id, Destination role)
     {
-        // If only one of the two nodes knows of the global coordinator, both do after this.
-        bool isGlobal = role.Role == Role.GlobalCoordinator || (role.Role == Role.PartitionCoordinator && IsGlobal);
-        if ((isGlobal && await WhenGlobal() == HandoffResult.TimedOut) ||
-            await WhenHeld(role) == HandoffResult.TimedOut)
+        // If the requester has missed a switch of the global coordinator, it knows of it before it is refused.
+        bool isOutdated = role.Role == (IsGlobal ? Role.PartitionCoordinator : Role.GlobalCoordinator);
+        if (await (isOutdated ? WhenAnnounced() : WhenHeld(role)) == HandoffResult.TimedOut)
         {
             return HandoffResult.TimedOut;
         }
@@ -253,12 +287,6 @@ internal sealed class Coordinators : IHandoffNode, IDisposable
             {
                 _isTimerSet = _timer.Change(TickInterval, Timeout.InfiniteTimeSpan);
             }
-
-            if (!_isPolicyStored && _protocol.Holds(Destination.Global))
-            {
-                _isPolicyStored = true;
-                _context.Host.Queue(new Work(StorePolicy));
-            }
         }
     }
 
@@ -268,26 +296,13 @@ internal sealed class Coordinators : IHandoffNode, IDisposable
         _protocol.Tick(now);
     }
 
-    private void ReadPolicy()
+    private void EndGlobalIfIdle(long now)
     {
-        if (_policies.Entries.ContainsKey(_policyKey) && Supports(Role.GlobalCoordinator))
+        _idleChecks = _wasGlobalNeeded || !_protocol.Holds(Destination.Global) ? 0 : _idleChecks + 1;
+        _wasGlobalNeeded = false;
+        if (_idleChecks >= IdleChecks)
         {
-            Run(_protocol.Adopt);
-        }
-    }
-
-    private Task StorePolicy()
-    {
-        try
-        {
-            return _policies.Entries.ContainsKey(_policyKey)
-                ? Task.CompletedTask
-                : _policies.Change(new Dictionary<byte[], byte[]?> { [_policyKey] = [1] });
-        }
-        catch (SharedMapException e)
-        {
-            _context.Logger.LogWarning("Cannot persist the switch to a global coordinator: {Reason}", e.Message);
-            return Task.CompletedTask;
+            _protocol.EndGlobal(now);
         }
     }
 }

@@ -32,6 +32,9 @@ internal sealed class PeerCall(RoutedCommand request)
     /// <summary>The read set for a coordinator, and all partitions for a replica.</summary>
     public CallPartitions Partitions { get; private set; }
 
+    /// <summary>Whether it is known to need the global coordinator. A script without keys is only sent there as a precaution.</summary>
+    public bool NeedsGlobal { get; private set; }
+
     /// <summary>Whether it is one command of constant or logarithmic cost. Extra arguments may be a count or more elements.</summary>
     public bool IsFast => _transaction is null && _command!.Has(CommandFlags.Fast) && _ranges.Length == Math.Abs(_command.Arity);
 
@@ -122,8 +125,9 @@ internal sealed class PeerCall(RoutedCommand request)
         }
 
         CallPartitions readSet = rules.ReadSetOf(call);
+        NeedsGlobal = readSet.SpansCoordinators;
         readSet.HasUnknown |= call.IsScript && readSet.IsEmpty;
-        Partitions = readSet;
+        (Partitions, Destination) = (readSet, to with { Home = readSet.Home });
         return (_transaction is not null || call.Command.Routing?.AppliesTo(call.Args) == true) &&
             (readSet.Contains(to.Partition) || (to.RegionalPartition == Coordination.Destination.Global.Partition && !readSet.IsEmpty));
     }

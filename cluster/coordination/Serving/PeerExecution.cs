@@ -227,11 +227,26 @@ internal sealed class PeerExecution : IExecution, IRoutedSession, IThreadPoolWor
         bool isRegional = addressed.Role == Role.PartitionCoordinator;
         while (true)
         {
-            Destination role = isRegional && coordinators.IsGlobal ? Destination.Global : addressed;
-            if (role.Partition != addressed.Partition ||
-                (role.Role == Role.PartitionCoordinator && (_readSet.SpansCoordinators || _readSet[0] != role.Partition)))
+            if (coordinators.IsChangingPrefixes && await coordinators.WhenPrefixesAgree() == HandoffResult.TimedOut)
             {
-                // Only one of the two nodes knows that the call needs the global coordinator. After the switch both do.
+                return HandoffResult.TimedOut;
+            }
+
+            // It was routed by other global prefixes. The sender routes it again once both nodes have the same.
+            if (!coordinators.AreInEffect(_readSet.Prefixes) || isRegional != (_readSet.OfGlobalKey is null) || _readSet.HasSeveralHomes)
+            {
+                return HandoffResult.Unavailable;
+            }
+
+            if (isRegional && _call.NeedsGlobal)
+            {
+                coordinators.KeepGlobal();
+            }
+
+            Destination role = isRegional && coordinators.IsGlobal ? Destination.Global : addressed;
+            bool isForPartition = role.Role == Role.PartitionCoordinator;
+            if (isForPartition && _readSet.SpansCoordinators)
+            {
                 HandoffResult switched = await coordinators.WhenGlobal();
                 if (switched == HandoffResult.Done && addressed.Partition == Destination.Global.Partition)
                 {
@@ -243,6 +258,11 @@ internal sealed class PeerExecution : IExecution, IRoutedSession, IThreadPoolWor
                 {
                     return switched == HandoffResult.TimedOut ? switched : HandoffResult.Unavailable;
                 }
+            }
+            else if (addressed.Partition != (isForPartition ? _readSet[0] : role.Partition))
+            {
+                // One of the two nodes has missed a switch of the global coordinator. If it is this one, it learns from the sender's next request.
+                return await coordinators.WhenAnnounced() == HandoffResult.TimedOut ? HandoffResult.TimedOut : HandoffResult.Unavailable;
             }
 
             if (coordinators.TryEnter(Guard, role, _readSet, out Destination missing))

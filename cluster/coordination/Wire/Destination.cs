@@ -1,7 +1,10 @@
 namespace Marekvs.Cluster.Coordination;
 
 /// <summary>The role that a call is addressed to.</summary>
-internal readonly record struct Destination(Role Role, ushort Partition)
+/// <param name="Role">The role.</param>
+/// <param name="Partition">Its partition.</param>
+/// <param name="Home">The home region of a cross-region coordinator, if it has one.</param>
+internal readonly record struct Destination(Role Role, ushort Partition, string? Home = null)
 {
     /// <summary>The global coordinator is the coordinator of partition 0.</summary>
     public static Destination Global => new(Role.GlobalCoordinator, 0);

@@ -1,3 +1,4 @@
+using System.Text;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Crdt;
@@ -17,9 +18,9 @@ internal sealed record LockRequest(LockId Id, HashSet<ushort>? Stripes = null, D
 
 /// <summary>The encoding of a <see cref="LockRequest"/>. Its reply is one byte.
 /// <code>
-/// "@lock" { node u16 | number i64 | 0 }                              release
-/// "@lock" { node u16 | number i64 | 1 | stripe u16 ... }             shared
-/// "@lock" { node u16 | number i64 | 2 | role u8 | partition u16 }    exclusive
+/// "@lock" { node u16 | number i64 | 0 }                                            release
+/// "@lock" { node u16 | number i64 | 1 | stripe u16 ... }                           shared
+/// "@lock" { node u16 | number i64 | 2 | role u8 | partition u16 | home region }    exclusive
 /// </code></summary>
 internal static class LockMessages
 {
@@ -39,6 +40,7 @@ internal static class LockMessages
         {
             writer.WriteByte((byte)role.Role);
             writer.WriteUInt16(role.Partition);
+            writer.WriteBytes(Encoding.Latin1.GetBytes(role.Home ?? ""));
         }
 
         foreach (ushort stripe in request.Stripes ?? [])
@@ -71,8 +73,8 @@ internal static class LockMessages
                 }
 
                 return new LockRequest(id, stripes);
-            case Exclusive when reader.Remaining == sizeof(byte) + sizeof(ushort):
-                var role = new Destination((Role)reader.ReadByte(), reader.ReadUInt16());
+            case Exclusive when reader.Remaining >= sizeof(byte) + sizeof(ushort):
+                var role = new Destination((Role)reader.ReadByte(), reader.ReadUInt16(), HandoffMessages.ReadHome(reader.ReadBytes(reader.Remaining)));
                 return role is { Role: < Role.Replica, Partition: < Limits.Partitions } ? new(id, Role: role) : null;
             default:
                 return null;

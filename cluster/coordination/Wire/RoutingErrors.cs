@@ -14,5 +14,7 @@ internal static class RoutingErrors
     public static ReadOnlySpan<byte> HandoffTimedOut =>
         "TRYAGAIN the nodes have yet to agree on which of them runs this command: it was not executed"u8;
 
+    public static ReadOnlySpan<byte> SeveralHomes => "ERR the keys of this command have different home regions in routing.global"u8;
+
     public static byte[] AsReply(ReadOnlySpan<byte> error) => [(byte)'-', .. error, .. "\r\n"u8];
 }

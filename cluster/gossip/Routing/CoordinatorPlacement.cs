@@ -28,19 +28,21 @@ internal sealed class CoordinatorPlacement(RegionLayout layout, HashSet<ushort> 
         : layout.Local.Owns(partition, self) ? self
         : FirstOf(layout.Local.Of(partition), _connected, except);
 
-    /// <summary>The coordinator of a partition's global keys: its coordinator in the first region, by name, that has one. A fully
-    /// replicated region has no distributed locks for multi-key calls, so there one node takes all partitions.</summary>
-    public ushort AcrossRegions(ushort partition, ushort except)
+    /// <summary>The coordinator of a partition's global keys: its coordinator in their home region or, failing that, in the first region
+    /// by name that has one. A fully replicated region has no distributed locks for multi-key calls, so there one node takes all partitions.
+    /// </summary>
+    public ushort AcrossRegions(ushort partition, ushort except, string? home)
     {
-        foreach ((OwnerTable owners, bool isSharded) in layout.Regions)
+        ushort found = 0;
+        foreach ((string name, OwnerTable owners, bool isSharded) in layout.Regions)
         {
-            if (FirstOf(owners.Of(isSharded ? partition : (ushort)0), ready, except) is > 0 and var node)
+            if ((found == 0 || name == home) && FirstOf(owners.Of(isSharded ? partition : (ushort)0), ready, except) is > 0 and var node)
             {
-                return node;
+                found = node;
             }
         }
 
-        return Of(partition, except);
+        return found > 0 ? found : Of(partition, except);
     }
 
     public bool IsSame(RegionLayout otherLayout, HashSet<ushort> otherReady) => ReferenceEquals(layout, otherLayout) && ready.SetEquals(otherReady);

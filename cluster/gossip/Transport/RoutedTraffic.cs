@@ -58,7 +58,7 @@ internal sealed class RoutedTraffic : ICommandRouter, IRoutingSink
 
     public ushort SoftOwnerOf(ushort partition, ushort except) => Protocol.Owners.Of(partition, except);
 
-    public ushort CrossRegionCoordinatorOf(ushort partition, ushort except) => Protocol.Owners.AcrossRegions(partition, except);
+    public ushort CrossRegionCoordinatorOf(ushort partition, ushort except, string? home) => Protocol.Owners.AcrossRegions(partition, except, home);
 
     public IRoutedCall Send(ushort node, RoutedCommand command)
     {

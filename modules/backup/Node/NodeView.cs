@@ -11,7 +11,7 @@ internal sealed class NodeView(ISnapshotSource source, IClusterTopology topology
     public const string StatusMap = "backups";
 
     /// <summary>These describe a cluster's nodes, and not its data.</summary>
-    private static readonly string[] ClusterMaps = [StatusMap, "following", "ports", "routing"];
+    private static readonly string[] ClusterMaps = [StatusMap, "following", "ports"];
 
     /// <summary>Names this cluster's history; null until it has one.</summary>
     public string? Cluster => topology.IsDistributed ? topology.ReadStatus().Id : $"{source.JournalId:N}";

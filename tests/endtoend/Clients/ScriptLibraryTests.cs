@@ -54,6 +54,23 @@ public sealed class ScriptLibraryTests
     }
 
     [TestMethod]
+    [TestCategory(Tier.Extended)]
+    public async Task GlobalQueue_OfBullMq_RunsEachJobOnce_InTwoRegions()
+    {
+        NodeScripts scripts = await s_scripts.Value;
+        string[] regions = ["eu", "us"];
+        using NodeNetwork network = NodeNetwork.Create(regions.Length);
+        network.DelayBetween(regions, TimeSpan.FromMilliseconds(60));
+        using ProcessCluster cluster = await ProcessCluster.StartAsync(0, secret: "a secret of the queue test", network: network, isPatient: true);
+        await Task.WhenAll(regions.Select(region => cluster.AddAsync(new Dictionary<string, string> { ["MAREKVS_REGION"] = region })));
+        await cluster.WaitForMembersAsync(regions.Length);
+
+        const string Prefixes = "bull:{mail}: home=us";
+        Assert.AreEqual("OK", ProcessCluster.Ask(cluster.Nodes[0], "CLUSTER", "CONFIG", "SET", "routing.global", Prefixes));
+        await scripts.AssertAsync("bullmq-regions.mjs", ["{mail}", .. cluster.Nodes.Select(node => $"{node.Resp}")]);
+    }
+
+    [TestMethod]
     [DataRow(1)]
     [DataRow(3)]
     public async Task Jobs_OfCelery_HaveTheirResults(int nodes)

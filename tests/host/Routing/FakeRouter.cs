@@ -33,7 +33,7 @@ internal sealed class FakeRouter : ICommandRouter
     public ushort SoftOwnerOf(ushort partition, ushort except = 0) =>
         OwnerOf.TryGetValue(partition, out ushort owner) ? owner : Owners.FirstOrDefault(node => node != except);
 
-    public ushort CrossRegionCoordinatorOf(ushort partition, ushort except) => SoftOwnerOf(partition, except);
+    public ushort CrossRegionCoordinatorOf(ushort partition, ushort except, string? home) => SoftOwnerOf(partition, except);
 
     public IRoutedCall Send(ushort node, RoutedCommand command)
     {

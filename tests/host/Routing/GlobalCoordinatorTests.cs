@@ -13,9 +13,9 @@ public sealed class GlobalCoordinatorTests
     private const string TakesTwo = "MULTI\r\nBAG.TAKE k1 0\r\nBAG.TAKE k2 0\r\nEXEC\r\n";
     private const string Queued = "+OK\r\n+QUEUED\r\n+QUEUED\r\n";
     private const string TookNothing = "*2\r\n*-1\r\n*-1\r\n";
+    private const string FirstGeneration = "\u0001\0\0\0";
 
     private readonly FakeRouter _router = new();
-    private readonly MemorySharedMap _map = new();
 
     [TestMethod]
     public async Task Call_OfSeveralOwners_RunsOnceAllNodesHaveMadeRoom_AndEverythingElseHereToo()
@@ -28,7 +28,7 @@ public sealed class GlobalCoordinatorTests
         await AnswerAllAsync(node, "yield", "\u0000");
         await AnswerAllAsync(node, "yield", "\u0001");
         Assert.AreEqual(Queued + TookNothing, await client.ReceiveAsync((Queued + TookNothing).Length));
-        await Eventually.HoldsAsync("it is stored", () => _map.Entries.ContainsKey([.. "lead"u8]));
+        Assert.AreEqual(1, node.Coordinators.GlobalCoordinator);
 
         // Another node would run it alone; now it is led from here.
         _router.OwnerOf[KeyAddress.PartitionOf("far"u8)] = 2;
@@ -76,7 +76,6 @@ public sealed class GlobalCoordinatorTests
         _router.Calls[1].Refuse();
         Assert.AreEqual(Queued + TookNothing, await client.ReceiveAsync((Queued + TookNothing).Length));
         Assert.IsFalse(node.Coordinators.IsGlobal);
-        Assert.IsEmpty(_map.Entries);
     }
 
     /// <summary>What waits here for keys goes to the lead, whoever sent it.</summary>
@@ -85,7 +84,7 @@ public sealed class GlobalCoordinatorTests
     {
         _router.Owners = [2];
         _router.OwnerOf[KeyAddress.PartitionOf("near"u8)] = 1;
-        await using NodeRunner node = new(_router, policies: _map);
+        await using NodeRunner node = new(_router, allowsGlobal: true);
         MemoryConnection client = node.Connect();
         await client.SendAsync("BAG.TAKE near 0\r\n");
         var routed = new ExecutionListener();
@@ -150,7 +149,7 @@ public sealed class GlobalCoordinatorTests
     [TestMethod]
     public async Task Yield_GivesBackWhatTheLeadHadRefused()
     {
-        await using NodeRunner node = new(_router, policies: _map);
+        await using NodeRunner node = new(_router, allowsGlobal: true);
         await node.Connect().SendAsync("BAG.TAKE k 0\r\n");
         await WaitForAsync(() => _router.Calls.Count == 1);
         _router.Calls[0].Refuse();
@@ -167,7 +166,7 @@ public sealed class GlobalCoordinatorTests
     public async Task Script_ThatWasRoutedBeforeTheAgreement_UsesOtherKeysAtTheLeadOnly(string script)
     {
         _router.OwnerOf[KeyAddress.PartitionOf("near"u8)] = 1;
-        await using NodeRunner node = new(_router, policies: _map);
+        await using NodeRunner node = new(_router, allowsGlobal: true);
         node.ScriptLike.Meanwhile = () => Agree(node);
         MemoryConnection client = node.Connect();
         await client.SendAsync($"BAG.PUT jobs a v\r\n{script}\r\nBAG.COUNT jobs\r\nPROBE.COUNT\r\n");
@@ -211,10 +210,26 @@ public sealed class GlobalCoordinatorTests
         await AnswerAllAsync(node, "yield", "\u0001");
     }
 
+    /// <summary>Its sender has yet to learn that the global coordinator has ended.</summary>
+    [TestMethod]
+    public async Task CallOfOneKey_AfterTheSwitchBack_IsRefused_AndDoesNotSwitchAgain()
+    {
+        _router.Owners = [1];
+        await using NodeRunner node = Start();
+        await node.Coordinators.AnswerAsync(new AdoptRequest { Generation = 2 });
+        var listener = new ExecutionListener();
+        node.Executor.Start(ForOwnerOfNear("BAG.LAST", "near") with { Partition = Destination.Global.Partition }, listener);
+        await AnswerAllAsync(node, "agree", "\u0001");
+        Assert.IsNull((await listener.WhenEnded).Reply);
+
+        await node.Coordinators.AnswerAsync(new AdoptRequest { Generation = 1 });
+        Assert.IsFalse(node.Coordinators.IsGlobal);
+    }
+
     /// <summary>Another node tells of the agreement.</summary>
     private static void Agree(NodeRunner node)
     {
-        Assert.IsTrue(node.Coordinators.AnswerAsync(new AdoptRequest()).IsCompleted);
+        Assert.IsTrue(node.Coordinators.AnswerAsync(new AdoptRequest { Generation = 1 }).IsCompleted);
         Assert.IsTrue(node.Coordinators.IsGlobal);
     }
 
@@ -242,7 +257,7 @@ public sealed class GlobalCoordinatorTests
     {
         var listener = new ExecutionListener();
         node.Executor.Start(
-            new RoutedCommand(RoutedArguments.Write([.. question.Prepend("@lead").Select(Encoding.Latin1.GetBytes)])),
+            new RoutedCommand(RoutedArguments.Write([.. question.Prepend("@lead").Append(FirstGeneration).Select(Encoding.Latin1.GetBytes)])),
             listener);
         return (await listener.WhenEnded).Reply;
     }
@@ -260,7 +275,7 @@ public sealed class GlobalCoordinatorTests
     /// <summary>The node takes its partitions, and then meets nodes 2 and 3.</summary>
     private NodeRunner Start()
     {
-        var node = new NodeRunner(_router, policies: _map);
+        var node = new NodeRunner(_router, allowsGlobal: true);
         _router.Peers = [2, 3];
         return node;
     }

@@ -6,7 +6,7 @@ using Marekvs.Testing;
 
 namespace Marekvs.Host.Tests.Routing;
 
-/// <summary>Handoff between partition coordinators, on the wire of protocol version 7. This node has the number 1, and node 2 is connected.</summary>
+/// <summary>Handoff between partition coordinators, on the wire. This node has the number 1, and node 2 is connected.</summary>
 [TestClass]
 public sealed class HandoffTests : IAsyncDisposable
 {
@@ -178,7 +178,7 @@ public sealed class HandoffTests : IAsyncDisposable
 
     /// <summary>Node 2 claims all partitions.</summary>
     private async Task<byte[]?> YieldAsync() => HandoffMessages.Write(
-        await _node.Coordinators.AnswerAsync(HandoffMessages.TryRead(Role.PartitionCoordinator, [[.. "yield"u8], [2, 0], [1]])!));
+        await _node.Coordinators.AnswerAsync(HandoffMessages.TryRead(Role.PartitionCoordinator, [[.. "yield"u8], [2, 0], [1], [0, 0, 0, 0]])!));
 
     /// <summary>A client puts an element into k, and begins to take one.</summary>
     private async Task<MemoryConnection> TakeAsync(string keys)

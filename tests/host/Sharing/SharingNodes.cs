@@ -68,7 +68,7 @@ internal sealed class SharingNodes : IDisposable
 
         public ushort SoftOwnerOf(ushort partition, ushort except = 0) => self;
 
-        public ushort CrossRegionCoordinatorOf(ushort partition, ushort except) => self;
+        public ushort CrossRegionCoordinatorOf(ushort partition, ushort except, string? home) => self;
 
         public IRoutedCall Send(ushort node, RoutedCommand command) => new Call(node, AskAsync(node, command.Arguments));
 

@@ -1,3 +1,4 @@
+using System.Globalization;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Simulation.Tests.Ownership;
 using Marekvs.Testing;
@@ -72,6 +73,33 @@ public sealed class CoordinationCostTests
         {
             timed.Time(new RoutedClient(node), keys.DistinctBy(key => timed.CoordinatorOf(key, node)).Select(key => $"INCR {key}"));
             Assert.AreEqual(node.Region == "b", timed.Requests <= 1);
+        }
+    }
+
+    [TestMethod]
+    [DataRow("MSETNX {0} 1 {1} 1", 0)]
+    [DataRow("MSETNX {0} 1 {1} 1", 1)]
+    [DataRow("EVAL \"return redis.call('INCR', ARGV[1]) -- keeps it\" 1 {0} {1}", 2)]
+    public void GlobalCoordinator_LastsWhileItIsNeeded_ThenEnds_AndCanStartAgain(string format, int node)
+    {
+        using var timed = new TimedCluster(Keeping.All, ("", 3));
+        var client = new RoutedClient(timed.Cluster.Nodes[node]);
+        string[] keys = [.. timed.Cluster.Keys("k").DistinctBy(key => timed.CoordinatorOf(key, client.Node)).Take(3)];
+        string spanning = string.Format(CultureInfo.InvariantCulture, format, keys[0], keys[1]);
+        for (int round = 0; round < 2; round++)
+        {
+            for (int i = 0; i < 2; i++)
+            {
+                timed.Time(client, spanning);
+                timed.Cluster.Run(TimedCluster.IdleTime * 3 / 4);
+                timed.Time(client, $"INCR {keys[2]}", "EVAL \"return 1\" 0");
+                Assert.IsTrue(timed.Cluster.Nodes.TrueForAll(one => one.Routing.IsGlobal));
+            }
+
+            timed.Cluster.Run(TimedCluster.IdleTime / 2);
+            Assert.IsFalse(timed.Cluster.Nodes.Exists(one => one.Routing.IsGlobal));
+            timed.Time(client, keys.Select(key => $"INCR {key}"));
+            Assert.AreEqual(2, timed.Receivers.Count());
         }
     }
 

@@ -24,6 +24,10 @@ public sealed class HandoffTests
         Enumerable.Range(0, 10).Select(i => Run(firstSeed + (3 * i), ignored).Fault));
 
     [TestMethod]
+    [TestCategory(Tier.Extended)]
+    public void ChangeOfPrefixes_WithoutAHandoff_IsCaught() => PlantedFault_IsCaught("prefixes", firstSeed: 2);
+
+    [TestMethod]
     public void Seed_RunsTheSameEachTime() => CollectionAssert.AreEqual(Run(3).History.ToArray(), Run(3).History.ToArray());
 
     private static (string? Fault, IReadOnlyList<string> History) Run(int seed, string? ignored = null)

@@ -1,4 +1,5 @@
 using Marekvs.Abstractions.Cluster;
+using Marekvs.Cluster.Coordination;
 using Marekvs.Cluster.Gossip.Wire;
 using Marekvs.Simulation.Tests.Ownership;
 
@@ -10,6 +11,9 @@ internal sealed class TimedCluster : IDisposable
 {
     public const int LocalRoundTrip = 20;
 
+    /// <summary>Milliseconds after which an unused global coordinator ends.</summary>
+    public const int IdleTime = 4000;
+
     public TimedCluster(Keeping keeps, params (string Name, int Nodes)[] regions)
     {
         SimulationOptions options = MovingOptions.Hasty();
@@ -18,7 +22,7 @@ internal sealed class TimedCluster : IDisposable
             SegmentBytes = 1024 * 1024,
             Reads = new(),
             Ownership = options.Ownership with { Keeps = keeps },
-            Routing = options.Routing with { GlobalPrefixes = [[.. "global"u8]] },
+            Routing = options.Routing with { GlobalPrefixes = GlobalPrefixes.Parse("global"), GlobalCoordinatorIdleTime = TimeSpan.FromMilliseconds(IdleTime) },
         };
         Cluster = new MovingCluster(options, replicas: 3) { DownAfter = 1500 };
         Cluster.FormRegions(regions);

@@ -2,11 +2,11 @@ using Marekvs.Abstractions;
 
 namespace Marekvs.Cluster.Coordination;
 
-/// <summary>Repeats a request to each connected peer of the region until it has answered yes or does not support it.</summary>
+/// <summary>Repeats a request to each connected peer that may hold its role, until it has answered yes or does not support it.</summary>
 /// <param name="request">The request.</param>
 /// <param name="node">The node.</param>
 /// <param name="advance">Advances the whole protocol after a reply.</param>
-internal sealed class RegionPoll(HandoffRequest request, IHandoffNode node, Action<long> advance)
+internal sealed class PeerPoll(HandoffRequest request, IHandoffNode node, Action<long> advance)
 {
     private Dictionary<ushort, Peer> _peers = [];
 
