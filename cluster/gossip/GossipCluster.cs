@@ -3,6 +3,7 @@ using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Messaging;
 using Marekvs.Abstractions.Services;
 using Marekvs.Cluster.Gossip.Identity;
+using Marekvs.Cluster.Gossip.Membership;
 using Marekvs.Cluster.Gossip.Transport;
 using Microsoft.Extensions.Logging;
 
@@ -25,6 +26,7 @@ internal sealed class GossipCluster : ICluster, IMessageRelay, ICommandRouter, I
     private string? _refusal;
     private string? _writeRefusal;
     private Task? _hostCatchUp;
+    private volatile bool _hasJoined;
 
     /// <exception cref="ClusterException">An address cannot be bound.</exception>
     public GossipCluster(ClusterContext context, GossipSettings settings)
@@ -164,10 +166,17 @@ internal sealed class GossipCluster : ICluster, IMessageRelay, ICommandRouter, I
 
     public bool IsHandedOver => _replication.IsHandedOver;
 
-    public async Task<string?> RemoveAsync(string node, bool force, CancellationToken cancellation) =>
-        Refusal ?? _membership.Remove(
-            node, force ? 0 : await _replication.CountPartitionsAtRiskAsync().WaitAsync(cancellation),
-            _replication.Absent.Keys);
+    public async Task<string?> RemoveAsync(string node, bool force, CancellationToken cancellation)
+    {
+        if (Refusal is string refusal)
+        {
+            return refusal;
+        }
+
+        int atRisk = force ? 0 : await _replication.CountPartitionsAtRiskAsync().WaitAsync(cancellation);
+        return (force ? null : RegionRemoval.FindObstacle(View, node, _context.Replica.Applied, atRisk)) ??
+            _membership.Remove(node, atRisk, _replication.Absent.Keys);
+    }
 
     public async Task<string?> StartRepairAsync(CancellationToken cancellation)
     {
@@ -182,13 +191,21 @@ internal sealed class GossipCluster : ICluster, IMessageRelay, ICommandRouter, I
         long now = _context.Time.GetUtcNow().ToUnixTimeMilliseconds();
         KeyValuePair<ushort, Stamp>[] absent =
             [.. _replication.Absent.Where(member => !view.Removed.Contains(member.Key)).OrderBy(member => member.Key)];
+        VersionVector applied = _context.Replica.Applied;
         return
         [
+            new("bootstrap_percent", "Progress of joining the cluster; 100 once this node serves.", _hasJoined ? 100 : _replication.Join.Percent),
             new("retained_tombstones", "Tombstones and expired keys that are retained for absent members.",
                 absent.Length == 0 ? 0 : _context.Replica.TombstoneCount),
             .. absent.Select(member => new ClusterFigure(
                 "peer_absent_seconds", "Time since any node was connected to an absent member.",
                 Math.Max(0, now - member.Value.UnixMilliseconds) / 1000.0)
+            {
+                Peer = member.Key,
+            }),
+            .. absent.Select(member => new ClusterFigure(
+                "peer_replicated_timestamp_seconds", "The time up to which this node has the writes of an absent member.",
+                RegionRemoval.ReplicatedThrough(applied, member.Key) / 1000.0)
             {
                 Peer = member.Key,
             }),
@@ -209,6 +226,7 @@ internal sealed class GossipCluster : ICluster, IMessageRelay, ICommandRouter, I
             }),
             .. _membership.ReadFigures(),
             .. _replication.Figures.Where(figure => figure.Peer is not { } peer || !view.Removed.Contains(peer)),
+            .. _replication.ReadCatchUpFigures(isReady: view.Self.State == MemberState.Active && (Refusal ?? WriteRefusal) is null),
         ];
     }
 
@@ -254,6 +272,7 @@ internal sealed class GossipCluster : ICluster, IMessageRelay, ICommandRouter, I
             LookAtClock();
             Volatile.Write(ref _refusal, Reason());
             _changed();
+            _hasJoined = View.Self.State != MemberState.Joining;
         }
     }
 
@@ -295,6 +314,6 @@ internal sealed class GossipCluster : ICluster, IMessageRelay, ICommandRouter, I
     private string? Reason() =>
         _membership.Refusal is string refusal ? "CLUSTERDOWN " + refusal
         : View.Self.State == MemberState.Joining && WriteRefusal is string wrong ? wrong
-        : View.Self.State == MemberState.Joining ? "LOADING this node is joining the cluster"
+        : View.Self.State == MemberState.Joining ? $"LOADING this node is joining the cluster: {_replication.Join}"
         : null;
 }

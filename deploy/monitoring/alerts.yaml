@@ -95,19 +95,25 @@ groups:
         for: 2m
         labels: { severity: critical }
         annotations:
-          summary: "Nodes of {{ $labels.job }} cannot reach region {{ $labels.peer_region }}."
+          summary: "Nodes of {{ $labels.job }} cannot reach region {{ $labels.peer_region }}. It may still be serving: keep its nodes."
       - alert: MarekvsRegionBehind
         expr: max by (job, peer_region) (marekvs_cluster_region_lag_seconds and marekvs_cluster_region_members_connected > 0) > 30
         for: 5m
         labels: { severity: warning }
         annotations:
           summary: "Region {{ $labels.peer_region }} is {{ $value | humanizeDuration }} behind {{ $labels.job }}."
+      - alert: MarekvsRegionNotCaughtUp
+        expr: min by (job) (marekvs_cluster_caught_up and marekvs_ready == 1) == 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.job }} lacks writes of another region; /caught-up on its nodes says which."
       - alert: MarekvsClockWrong
         expr: abs(marekvs_cluster_peer_clock_ahead_seconds) > 1
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "The clocks of node {{ $labels.peer }} and {{ $labels.instance }} differ by {{ $value }} s."
+          summary: "The clocks of node {{ $labels.peer }} and {{ $labels.instance }} differ by at least {{ $value }} s."
       - alert: MarekvsConnectionsRunningOut
         expr: marekvs_clients / marekvs_clients_max > 0.9
         for: 5m

@@ -145,7 +145,7 @@ internal static class SettingTable
 
     public static readonly Setting<ListenAddress> HttpAddress = new(
         "listen.http", "MAREKVS_HTTP_ADDR", "127.0.0.1:9121", Address,
-        "HTTP address and port for /metrics, /status, /alive, /ready and /drain.");
+        "HTTP address and port for /metrics, /status, /alive, /ready, /caught-up and /drain.");
 
     public static readonly Setting<IReadOnlyList<string>> HttpNames = new(
         "listen.httpNames", "MAREKVS_HTTP_NAMES", "", Names,

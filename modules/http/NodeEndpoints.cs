@@ -6,8 +6,8 @@ using Microsoft.AspNetCore.Http;
 
 namespace Marekvs.Modules.Http;
 
-/// <summary>What operators and their tools ask over HTTP: the console, /metrics, /status, /alive, /ready, /drain
-/// and /remove.</summary>
+/// <summary>What operators and their tools ask over HTTP: the console, /metrics, /status, /alive, /ready,
+/// /caught-up, /drain and /remove.</summary>
 internal sealed class NodeEndpoints(
     INodeState node, INodeDrain drain, INodeStatistics statistics, IClusterTopology cluster, NodeMetrics metrics, StatusDocument document,
     ConsoleEndpoints console, HttpAccess access, IClusterMaintenance maintenance)
@@ -23,7 +23,8 @@ internal sealed class NodeEndpoints(
         ("/status", "GET" or "HEAD") => WriteAsync(context, 200, document.Write(), "application/json"),
         ("/alive", "GET" or "HEAD") => WriteAsync(context, 200, "alive\n"),
         ("/ready", "GET" or "HEAD") when node.IsReady => WriteAsync(context, 200, DescribeReady()),
-        ("/ready", "GET" or "HEAD") => WriteAsync(context, 503, "not ready\n"),
+        ("/ready", "GET" or "HEAD") => WriteAsync(context, 503, DescribeNotReady()),
+        ("/caught-up", "GET" or "HEAD") => WriteCatchUpAsync(context),
         ("/drain", "POST") when access.CheckChange(context, "SHUTDOWN") is { } refusal => RefuseAsync(context, refusal),
         ("/drain", "POST") => DrainAsync(context),
         ("/drain", "GET") => WriteProgressAsync(context, 200),
@@ -33,10 +34,10 @@ internal sealed class NodeEndpoints(
         (var path, "GET") when ConsoleEndpoints.Owns(path) => access.CheckConsole(context) is { } refusal
             ? RefuseAsync(context, refusal)
             : console.AnswerAsync(context),
-        ("/" or "/metrics" or "/status" or "/alive" or "/ready" or "/drain" or "/remove", _) =>
+        ("/" or "/metrics" or "/status" or "/alive" or "/ready" or "/caught-up" or "/drain" or "/remove", _) =>
             WriteAsync(context, 405, "method not allowed\n"),
         _ => WriteAsync(
-            context, 404, "not found; there are /, /metrics, /status, /alive, /ready, /drain and /remove\n"),
+            context, 404, "not found; there are /, /metrics, /status, /alive, /ready, /caught-up, /drain and /remove\n"),
     };
 
     /// <summary>What is out of reach here is so at the neighbours too: sending clients there would help nobody.</summary>
@@ -44,6 +45,17 @@ internal sealed class NodeEndpoints(
         cluster.ReadStatus().Figures.Any(figure => figure is { Name: "partitions_out_of_reach", Value: > 0 })
             ? "ready, but some partitions are out of reach\n"
             : "ready\n";
+
+    private string DescribeNotReady()
+    {
+        ClusterStatus status = cluster.ReadStatus();
+        return (status.Refusal ?? status.WriteRefusal) is string refusal ? $"not ready: {refusal}\n" : "not ready\n";
+    }
+
+    private Task WriteCatchUpAsync(HttpContext context) =>
+        CatchUpCheck.Parse(context.Request.Query)?.Run(cluster.ReadStatus(), node.IsReady) is var (status, body)
+            ? WriteAsync(context, status, body, "application/json")
+            : WriteAsync(context, 400, CatchUpCheck.Usage + "\n");
 
     private async Task WriteMetricsAsync(HttpResponse response)
     {

@@ -14,7 +14,7 @@ internal sealed class MaintenanceCommands(IClusterMaintenance cluster)
     public CommandSpec[] Rows =>
     [
         Row("CLUSTER|FORGET", 3, Flags, Remove, "3.0.0", "O(1)", "Removes a dead node from the whole cluster."),
-        Row("CLUSTER|REMOVE", -3, Flags, Remove, "8.0.0", "O(1)", "Removes a dead node, optionally even if it has the last replica of a partition."),
+        Row("CLUSTER|REMOVE", -3, Flags, Remove, "8.0.0", "O(1)", "Removes a dead node, and gives up the writes and replicas that only it has."),
         Row("CLUSTER|REPAIR", 2, Flags, Repair, "8.0.0", "O(1)", "Starts comparing the node's partitions with all their replicas."),
     ];
 

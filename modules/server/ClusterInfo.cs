@@ -24,7 +24,8 @@ internal static class ClusterInfo
         text.Add("removed_members", string.Join(',', view.Removed));
         foreach (ClusterFigure absent in cluster.Figures.Where(static f => f.Name == "peer_absent_seconds"))
         {
-            text.Add($"absent{absent.Peer}", $"seconds={Text(absent.Value)}");
+            double through = cluster.Figures.FirstOrDefault(f => f.Name == "peer_replicated_timestamp_seconds" && f.Peer == absent.Peer)?.Value ?? 0;
+            text.Add($"absent{absent.Peer}", $"seconds={Text(absent.Value)},replicated_through={Text(through)}");
         }
 
         ILookup<ushort, ClusterFigure> figures = cluster.Figures

@@ -26,6 +26,16 @@ tests:
         exp_samples:
           - {labels: '{alertname="MarekvsClusterDown"}', value: 1}
           - {labels: '{alertname="MarekvsPodPending"}', value: 1}
+  - name: a ready node has not caught up with another region
+    interval: 1m
+    input_series:
+      - {series: 'marekvs_ready{job="db", instance="db-1"}', values: 1x20}
+      - {series: 'marekvs_cluster_caught_up{job="db", instance="db-1"}', values: 0x20}
+      - {series: 'up{job="db", instance="db-1"}', values: 1x20}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 18m
+        exp_samples: [{labels: '{alertname="MarekvsRegionNotCaughtUp"}', value: 1}]
   - name: scaling down raises nothing
     interval: 1m
     input_series:

@@ -88,6 +88,8 @@ internal sealed class SimulatedNode : IDisposable
 
     public Replicator Replicator { get; private set; } = null!;
 
+    public RegionCatchUp RegionCatchUp { get; private set; } = null!;
+
     public LateReader Reader { get; private set; } = new();
 
     /// <summary>Reads what this node does not hold; null when clients ask holders only.</summary>
@@ -180,6 +182,8 @@ internal sealed class SimulatedNode : IDisposable
         Routing = new SimulatedRouting(this, _options, outbox);
         var clocks = new ClockWatch(() => Time.GetUtcNow().ToUnixTimeMilliseconds(), outbox) { RoundTrips = Replicator.RoundTrips };
         IPeerProtocol[] protocols = [Keeper, Replicator, Replicator.Barrier, Routing.Protocol, clocks, new UsageReports(Replica.Usage, Keeper, outbox)];
+        RegionCatchUp = new RegionCatchUp(_keyspace, Keeper, Replicator, outbox);
+        protocols = [.. protocols, RegionCatchUp];
         Conversations = new Conversations(outbox, Reads is null ? protocols : [.. protocols, Reads]);
         Reads?.Holder.Applies = _applier.Queues;
         _applier.Attach(Conversations);

@@ -31,7 +31,8 @@ internal sealed class OrderedInbox(ApplyQueues applies, Action<ushort, byte[], l
     /// <exception cref="RecordFormatException">The message is invalid.</exception>
     public void Receive(ushort node, byte[] message, long now)
     {
-        PeerLane lane = LaneOf(node, message is [>= (byte)MessageKind.Roots and <= (byte)MessageKind.Joined, ..] ? Lane.Bulk : Lane.Prompt);
+        bool isProbe = message is [(byte)MessageKind.Probe or (byte)MessageKind.ProbeAnswer, ..];
+        PeerLane lane = LaneOf(node, isProbe || message is [>= (byte)MessageKind.Roots and <= (byte)MessageKind.Joined, ..] ? Lane.Bulk : Lane.Prompt);
         if (lane.Held.Count == 0 && lane.Admits(message))
         {
             Deliver(lane, message, now);

@@ -586,7 +586,7 @@ internal sealed class MembershipProtocol
         {
             if (_map.Find(node) is { State: not MemberState.Left } record)
             {
-                _logger.LogWarning("Node {Node} at {Address} is down", node, record.Address);
+                _logger.LogWarning("Node {Node} at {Address} is down or cut off from this node", node, record.Address);
             }
         }
     }

@@ -12,6 +12,8 @@ internal readonly record struct RegionClaim(string Name, bool IsPending)
     /// <summary>The label of the unnamed region in metrics.</summary>
     public const string UnnamedLabel = "default";
 
+    public static string LabelOf(string name) => name.Length == 0 ? UnnamedLabel : name;
+
     public static RegionClaim Parse(byte[]? bytes) =>
         bytes is [byte pending, ..] ? new RegionClaim(Encoding.UTF8.GetString(bytes.AsSpan(1)), pending != 0) : new RegionClaim("", IsPending: false);
 

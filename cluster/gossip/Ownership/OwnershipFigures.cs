@@ -21,17 +21,7 @@ internal static class OwnershipFigures
         return new CopyCount(Math.Min(least, view.Replicas), under);
     }
 
-    /// <summary>How much of what this node shall keep is here.</summary>
-    /// <param name="keeper">Knows what is held.</param>
-    /// <param name="loaded">Partitions that a bulk load has brought; they are held only once they are compared.</param>
-    public static double PercentHere(PartitionKeeper keeper, int loaded)
-    {
-        int wanted = keeper.Wanted.Count;
-        int held = keeper.IsLoading ? 0 : keeper.IsPartial ? keeper.Wanted.Members.Count(keeper.Holding.Held.Contains) : wanted;
-        return wanted == 0 ? 100 : 100.0 * Math.Clamp(loaded, held, wanted) / wanted;
-    }
-
-    public static IEnumerable<ClusterFigure> Read(PartitionKeeper keeper, ClusterView view, double percentHere, double stalenessSeconds)
+    public static IEnumerable<ClusterFigure> Read(PartitionKeeper keeper, ClusterView view, double stalenessSeconds)
     {
         ushort self = view.Self.Origin.Node;
         int owned = view.Owners.Width == 0 ? 0 : PartitionSet.Where(p => view.Owners.Owns(p, self)).Count;
@@ -45,12 +35,12 @@ internal static class OwnershipFigures
         yield return new("partitions_rebalancing", "Partitions that an owner in this region has not received yet.", keeper.Rebalancing.Count);
         yield return new("partitions_out_of_reach", "Partitions with no reachable replica.",
             keeper.OutOfReach);
+        yield return new("partitions_at_risk", "Partitions whose last replica may be on a node that is down.", keeper.AtRisk.Count);
         yield return new("partitions_detached", "Local partitions that track replication with their own version vector.",
             holding.Held.Count - holding.Attached.Count);
         yield return new("partitions_taken_over_total", "Partitions migrated to this node since startup.", keeper.TakenOver);
         yield return new("partitions_dropped_total", "Partitions migrated away since startup.", keeper.Dropped);
         yield return new("partitions_dropping", "Partitions whose keys are being removed from this node.", keeper.Dropping);
-        yield return new("bootstrap_percent", "Percentage of its assigned partitions that this node has received.", percentHere);
         yield return new("worst_staleness_seconds",
             "Time since the most stale partition was last up to date.", stalenessSeconds);
     }

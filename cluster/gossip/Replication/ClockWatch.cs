@@ -55,16 +55,9 @@ internal sealed class ClockWatch(Func<long> clock, Queue<Outgoing> outbox, Func<
     /// thread may read it.</summary>
     public long Behind => Volatile.Read(ref _behind);
 
-    /// <summary>How far the clocks of the connected peers are ahead of this node's, in milliseconds.</summary>
-    public IEnumerable<(ushort Node, long Ahead)> Skews(long now)
-    {
-        Glance own = Look(now);
-        return
-        [
-            .. _peers.Where(peer => peer.Value.IsCertain)
-                .Select(peer => (peer.Key, peer.Value.At(own.At) - own.Clock)),
-        ];
-    }
+    /// <summary>How far the clocks of the connected peers are proven to be ahead of this node's, in milliseconds.</summary>
+    public IEnumerable<(ushort Node, long Ahead)> Skews =>
+        [.. _peers.Where(peer => peer.Value.IsCertain).Select(peer => (peer.Key, peer.Value.ProvenAhead))];
 
     /// <summary>See <see cref="IBlindWrites.RaiseToClocks"/>; any thread may call it.</summary>
     public void RaiseToClocks(VersionVector horizon)
@@ -110,7 +103,7 @@ internal sealed class ClockWatch(Func<long> clock, Queue<Outgoing> outbox, Func<
 
         Glance own = Look(now);
         bool isAnswer = echo > 0;
-        _peers[node] = new Reading(theirs, own.At, isAnswer ? Math.Max(0, own.Clock - echo - held) : Reading.Unknown);
+        _peers[node] = new Reading(theirs, own.At, own.Clock, isAnswer ? Math.Max(0, own.Clock - echo - held) : Reading.Unknown);
         PublishOffsets();
         if (isAnswer)
         {
@@ -200,12 +193,16 @@ internal sealed class ClockWatch(Func<long> clock, Queue<Outgoing> outbox, Func<
 
     /// <param name="Clock">What the clock of a peer showed; 0 when it has not said so.</param>
     /// <param name="HeardAt">When that came.</param>
+    /// <param name="OwnClock">This node's clock at that time.</param>
     /// <param name="Uncertain">How long it may have been on its way.</param>
-    private readonly record struct Reading(long Clock, long HeardAt, long Uncertain)
+    private readonly record struct Reading(long Clock, long HeardAt, long OwnClock, long Uncertain)
     {
         public const long Unknown = long.MaxValue;
 
         public bool IsCertain => Clock > 0 && Uncertain != Unknown;
+
+        /// <summary>The part of the difference that no delay explains: the sample may have taken any share of the round trip.</summary>
+        public long ProvenAhead => Math.Clamp(0, Clock - OwnClock, Clock - OwnClock + Uncertain);
 
         /// <summary>What it probably shows now: half of the way there and back lay behind it.</summary>
         public long At(long now) => Clock + (Uncertain / 2) + (now - HeardAt);

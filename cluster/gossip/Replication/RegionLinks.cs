@@ -44,7 +44,7 @@ internal sealed class RegionLinks(IReplica replica, ReplicationOptions options, 
 
     /// <summary>The metrics of each region; none if no region has a name.</summary>
     public IEnumerable<ClusterFigure> ReadFigures() => _regions.SelectMany(
-        FiguresOf, (region, figure) => figure with { Region = region.Name.Length == 0 ? RegionClaim.UnnamedLabel : region.Name });
+        FiguresOf, (region, figure) => figure with { Region = RegionClaim.LabelOf(region.Name) });
 
     private IEnumerable<ClusterFigure> FiguresOf(Region region)
     {

@@ -30,6 +30,9 @@ internal sealed class CatchUp(IReplica replica, PartitionKeeper keeper)
         set => keeper.IsBootstrapping = value && !IsDone;
     }
 
+    /// <summary>The members whose writes it was still waiting for at the last check.</summary>
+    public IReadOnlyList<ushort> Lagging { get; private set; } = [];
+
     /// <summary>Whether it needs a serving member and none is up.</summary>
     public bool LacksSource(ClusterView view) => IsBootstrapping && !Sources(view).Any();
 
@@ -58,7 +61,8 @@ internal sealed class CatchUp(IReplica replica, PartitionKeeper keeper)
 
         ushort[] awaited = [.. Sources(view).Select(m => m.Origin.Node), .. Joiners(view, sessions)];
         awaited = keeper.NeedsOtherRegions ? awaited : Array.FindAll(awaited, node => !view.IsInOtherRegion(node));
-        if (!awaited.All(even.Contains))
+        Lagging = [.. awaited.Except(even)];
+        if (Lagging.Count > 0)
         {
             return false;
         }

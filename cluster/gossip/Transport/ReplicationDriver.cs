@@ -58,6 +58,7 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
     private readonly CancellationTokenSource _end = new();
     private readonly OutgoingBatches _batches = new();
     private readonly CatchUp _catchUp;
+    private readonly RegionCatchUp _regionCatchUp;
     private readonly Complaints _complaints;
     private readonly AbsenceFile _absences;
     private readonly ComparisonThread _comparisons;
@@ -137,10 +138,15 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
         _reads.UncachedReader.SendAtOnce = _batches.SendAtOnce;
         _clocks = new ClockWatch(ReadClock, outbox, () => Now) { RoundTrips = _replicator.RoundTrips };
         _reads.BlindWrites.Clocks = _clocks;
+        _regionCatchUp = new RegionCatchUp(context.Replica, _keeper, _replicator, outbox)
+        {
+            AcceptsWrites = () => _clocks.Refusal is null && context.Replica.IsWritable,
+        };
         _conversations = new Conversations(
             outbox, _keeper, _replicator, _replicator.Barrier, _reads, _publication, _routed.Protocol, _clocks,
-            new UsageReports(context.Replica.Usage, _keeper, outbox) { Sender = { Room = NotificationRoom } });
+            new UsageReports(context.Replica.Usage, _keeper, outbox) { Sender = { Room = NotificationRoom } }, _regionCatchUp);
         _catchUp = new CatchUp(context.Replica, _keeper);
+        Join = new JoinProgress(context.Replica, _keeper, _replicator, _catchUp);
         _ordered = _conversations.DeferApplies(_replicator.Applies, Refuse);
         _postponed = new PostponedEvents<MeshEvent>(_ordered.IsBehind);
         _startedTicks = context.Time.GetTimestamp();
@@ -176,6 +182,8 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
 
     /// <summary>Whether this node has what the others had when it met them.</summary>
     public bool IsCaughtUp => _catchUp.IsDone;
+
+    public JoinProgress Join { get; }
 
     /// <summary>Whether, after a restore, every partition has a replica.</summary>
     public bool HasSeenAllPartitions => _hasSeenAllPartitions;
@@ -258,6 +266,9 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
         Wake();
         return done.Task.WaitAsync(cancellation);
     }
+
+    /// <summary>See <see cref="RegionCatchUp.ReadFigures"/>.</summary>
+    public ClusterFigure[] ReadCatchUpFigures(bool isReady) => _regionCatchUp.ReadFigures(isReady, Now);
 
     /// <summary>See <see cref="PartitionKeeper.AtRisk"/>.</summary>
     public Task<int> CountPartitionsAtRiskAsync() => RunOnProtocolThread(() => _keeper.AtRisk.Count);
@@ -615,6 +626,10 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
 
             Volatile.Write(ref _figures, ReadFigures(now));
             CheckRestore();
+            if (_view is { Self.State: MemberState.Joining })
+            {
+                Join.Update(_view);
+            }
         }
 
         SaveAbsent(now);
@@ -702,17 +717,7 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
             return;
         }
 
-        _context.Logger.LogInformation(
-            "Joining: {Percent} % of {Partitions} partitions received", (int)PercentHere(), _keeper.Wanted.Count);
-        foreach (PeerHoldings peer in _keeper.IsCatchingUp ? _keeper.Peers : [])
-        {
-            if (peer.Uncompared(_keeper.Holding.Held).Count() is > 0 and int open)
-            {
-                _context.Logger.LogInformation(
-                    "Joining: {Partitions} partitions still need anti-entropy repair with node {Node}", open, peer.Node);
-            }
-        }
-
+        _context.Logger.LogInformation("Joining: {Progress}", Join);
         foreach (ClusterMember member in CatchUp.Awaited(_view!, _replicator.Sessions))
         {
             _context.Logger.LogWarning(
@@ -720,8 +725,6 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
                 member.Origin.Node, member.Host, member.MeshPort);
         }
     }
-
-    private double PercentHere() => OwnershipFigures.PercentHere(_keeper, _catchUp.IsDone ? 0 : _replicator.Load.Loaded);
 
     /// <summary>How long ago this node had everything, in the partition that is farthest behind: of writers that are
     /// silent, time passes; a hole is as old as what lies before it.</summary>
@@ -769,11 +772,11 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
             .. _reads.ReadFigures(),
             .. _publication.Figures,
             .. _replicator.Regions.ReadFigures(),
-            .. _view is null ? [] : OwnershipFigures.Read(_keeper, _view, PercentHere(), WorstStaleness()),
+            .. _view is null ? [] : OwnershipFigures.Read(_keeper, _view, WorstStaleness()),
             .. _routed.Figures,
         ];
-        figures.AddRange(_clocks.Skews(now).Select(skew => new ClusterFigure(
-            "peer_clock_ahead_seconds", "How far a peer's clock is ahead of this node's.", skew.Ahead / 1000.0)
+        figures.AddRange(_clocks.Skews.Select(skew => new ClusterFigure(
+            "peer_clock_ahead_seconds", "How far a peer's clock is proven to be ahead of this node's.", skew.Ahead / 1000.0)
         {
             Peer = skew.Node,
         }));

@@ -170,6 +170,12 @@ internal enum MessageKind : byte
 
     /// <summary>Keys that the sender's clients have used.</summary>
     Usage = 100,
+
+    /// <summary>How far the sender is behind other regions. A receiver in another region answers it.</summary>
+    Probe = 101,
+
+    /// <summary>What the sender had applied when a probe arrived.</summary>
+    ProbeAnswer = 102,
 }
 
 /// <summary>Two kinds of traffic, so that one never waits for the other.</summary>

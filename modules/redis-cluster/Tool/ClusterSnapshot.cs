@@ -56,6 +56,11 @@ internal sealed record ClusterSnapshot(InfoFields Entry, IReadOnlyList<ClusterNo
             .Select(member => (member.Key, member.Min())).Order(),
     ];
 
+    /// <summary>The IDs of all members, with those that have left or were removed.</summary>
+    public IEnumerable<int> KnownIds =>
+        Entry.Lines("member").Concat(Entry.Lines("absent")).Select(line => line.Number)
+            .Concat(Entry.Nodes("unseen_members")).Concat(Entry.Nodes("removed_members"));
+
     /// <summary>The most tombstones that one node retains for them.</summary>
     public long RetainedTombstones =>
         (long)(Serving.Max(node => node.Info!.Number("cluster_retained_tombstones")) ?? 0);
@@ -88,6 +93,14 @@ internal sealed record ClusterSnapshot(InfoFields Entry, IReadOnlyList<ClusterNo
     }
 
     public bool HasOtherId(ClusterNode node) => Id is not null && node.Info?["cluster_id"] is { } id && id != Id;
+
+    /// <summary>Whether the entry node hears no member of a node's region.</summary>
+    public bool IsInSilentRegion(ClusterNode node) =>
+        node.Seen is not null && Nodes.All(other => other.Region != node.Region || other.State == "down");
+
+    /// <summary>The seconds since the entry node lost contact with a member. Only the absence outlasts its restart.</summary>
+    public double? SilenceOf(ClusterNode node) => Entry.Lines("absent").Where(line => line.Number == node.Id)
+        .Select(line => line.Fields.Number("seconds")).Append(node.Seen?.Number("peer_silence_seconds")).Max();
 
     /// <summary>The most journal bytes that a node has not acknowledged to one of its peers.</summary>
     public double? LagBytesOf(ClusterNode node) => Serving.SelectMany(other => other.Peers)

@@ -15,11 +15,28 @@ internal sealed class HealthCheck(ClusterSnapshot cluster, TimeSpan backupAgeMax
     /// <summary>The findings, the worst first.</summary>
     public Finding[] Run() =>
     [
-        .. cluster.Nodes.SelectMany(CheckMembership).Concat(cluster.Answering.SelectMany(CheckNode))
+        .. CheckRegions().Concat(cluster.Nodes.SelectMany(CheckMembership)).Concat(cluster.Answering.SelectMany(CheckNode))
             .Concat(cluster.Serving.GroupBy(node => node.Region).SelectMany(CheckPartitions))
             .Concat(CheckProtocols()).Concat(CheckReplication()).Concat(CheckClocks()).Concat(CheckAgreement()).Concat(CheckBackups())
             .Concat(CheckDeparted()).OrderBy(finding => finding.Severity),
     ];
+
+    /// <summary>Nothing here distinguishes a lost region from a broken link, so no remedy may discard its writes.</summary>
+    private IEnumerable<Finding> CheckRegions() =>
+        from node in cluster.Nodes
+        where cluster.IsInSilentRegion(node)
+        group node by node.Region into region
+        let running = region.Intersect(cluster.Answering).ToArray()
+        select new Finding(
+            running.Length > 0 ? Critical : Warning, "region_unreachable",
+            $"Region {Units.Region(region.Key)} ({Units.Nodes(region)}) is unreachable from here{Since(region.Min(cluster.SilenceOf))}. " +
+            (running.Length > 0 ? $"It is still running: this tool reached {Units.Nodes(running)}." : "It may still be serving clients."),
+            "Check the link, and the region from its own side. Keep its nodes and their data: its writes merge when it is reachable again.");
+
+    private string Since(double? seconds) =>
+        seconds is { } ago && cluster.Entry.Number("server_time_usec") is { } now
+            ? $" since {Units.Time((now / 1e6) - ago)} ({Units.Duration(ago)})"
+            : "";
 
     private IEnumerable<Finding> CheckMembership(ClusterNode node)
     {
@@ -34,11 +51,16 @@ internal sealed class HealthCheck(ClusterSnapshot cluster, TimeSpan backupAgeMax
             yield return new(Critical, "id_mismatch", $"Node {node.Id} has cluster ID {node.Info!["cluster_id"]}, so it exchanges no data with this cluster.",
                 "Stop the nodes whose data is not wanted, and start them with empty data directories.");
         }
+        else if (cluster.IsInSilentRegion(node))
+        {
+            yield break;
+        }
         else if (node is { State: "down", Info: null })
         {
-            string since = node.Seen?.Number("peer_silence_seconds") is { } silence ? $", last seen {Units.Duration(silence)} ago" : "";
-            yield return new(Warning, "node_down", $"Node {node.Id} is down{since}.",
-                $"Start it, or replace it by an empty node with the same ID. If it is gone for good: marekvs cluster remove {node.Id}");
+            yield return new(Warning, "node_down",
+                $"Node {node.Id} is unreachable from here{Since(cluster.SilenceOf(node))}. It has stopped, or is cut off and may still be serving.",
+                "Check its process and the network. Replacing or removing it loses the writes that only it has; " +
+                $"marekvs cluster remove {node.Id} --dry-run shows which.");
         }
         else if (node.State == "down" && !SpeaksOtherProtocol(node))
         {
@@ -76,7 +98,7 @@ internal sealed class HealthCheck(ClusterSnapshot cluster, TimeSpan backupAgeMax
         string? refusal = info["cluster_refusal"] ?? info["cluster_write_refusal"];
         if (refusal?.StartsWith("LOADING", StringComparison.Ordinal) == true)
         {
-            string progress = info.Number("cluster_bootstrap_percent") is { } percent ? $", and has {(int)percent}% of its partitions" : "";
+            string progress = refusal.Split(": ", 2) is [_, string detail] ? $": {detail}" : "";
             yield return new(Warning, "node_joining", $"Node {node.Id} is joining{progress}.", "Wait. If it makes no progress, its log says why.");
         }
         else if (refusal is not null)
@@ -123,7 +145,7 @@ internal sealed class HealthCheck(ClusterSnapshot cluster, TimeSpan backupAgeMax
         if (unavailable > 0)
         {
             yield return new(Critical, "no_replica", $"{unavailable} partitions{where} have no reachable replica.",
-                "Start the nodes that are down. If their disks are lost, restore a backup, or give those keys up with marekvs cluster remove --force.");
+                "Start or reconnect the nodes that are down. Only if their disks are lost, restore a backup, or give those keys up with marekvs cluster remove --force.");
         }
 
         if (few > unavailable)
@@ -182,7 +204,8 @@ internal sealed class HealthCheck(ClusterSnapshot cluster, TimeSpan backupAgeMax
         }
 
         foreach (IGrouping<string?, InfoFields> region in cluster.Serving
-            .SelectMany(node => node.Info!.Lines("region"), (_, line) => line.Fields).GroupBy(fields => fields["name"]))
+            .SelectMany(node => node.Info!.Lines("region"), (_, line) => line.Fields)
+            .Where(fields => fields["members_connected"] != "0").GroupBy(fields => fields["name"]))
         {
             if (region.Max(fields => fields.Number("lag_seconds")) is > RegionLagSecondsMax and double lag)
             {

@@ -59,8 +59,9 @@ internal sealed class StatusReport(ClusterSnapshot cluster, Finding[] findings)
     {
         (string Heading, Func<ClusterNode, string?> Read)[] all =
         [
-            ("NODE", node => $"{node.Id}"), ("STATE", node => node.State), ("ADDRESS", node => node.Address?.ToString()),
-            ("REGION", node => node.Region), ("ZONE", node => node.Seen?["zone"]), ("VERSION", node => node.Info?["marekvs_version"]),
+            ("NODE", node => $"{node.Id}"), ("STATE", node => cluster.IsInSilentRegion(node) ? "unreachable" : node.State),
+            ("ADDRESS", node => node.Address?.ToString()), ("REGION", node => node.Region), ("ZONE", node => node.Seen?["zone"]),
+            ("VERSION", node => node.Info?["marekvs_version"]),
             ("PARTITIONS", node => node.Info?["cluster_partitions_held"]), ("LAG", node => cluster.LagBytesOf(node) is { } lag ? Units.Size(lag) : null),
         ];
         string[][] columns =

@@ -24,7 +24,8 @@ internal sealed record ToolResult(ExitCode Code, IReadOnlyList<string> Lines, Js
     private static readonly JsonSerializerOptions Indented = new() { WriteIndented = true };
 
     /// <summary>Names of users come from clients, so control characters do not reach the terminal.</summary>
-    public string Format(bool asJson) => asJson
-        ? Json.ToJsonString(Indented)
-        : string.Join('\n', Lines.Select(line => string.Concat(line.Select(c => char.IsControl(c) ? '?' : c))));
+    public static string Join(IEnumerable<string> lines) =>
+        string.Join('\n', lines.Select(line => string.Concat(line.Select(c => char.IsControl(c) ? '?' : c))));
+
+    public string Format(bool asJson) => asJson ? Json.ToJsonString(Indented) : Join(Lines);
 }

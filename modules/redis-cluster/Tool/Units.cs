@@ -11,6 +11,10 @@ internal static class Units
         _ => $"{(long)(seconds / 86400)} days",
     };
 
+    public static string Time(double unixSeconds) => $"{DateTimeOffset.FromUnixTimeSeconds((long)unixSeconds):u}";
+
+    public static string Region(string name) => name.Length == 0 ? "default" : name;
+
     public static string Size(double bytes) => bytes switch
     {
         < 10 << 10 => $"{(long)bytes} B",

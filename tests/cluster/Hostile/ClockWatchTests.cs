@@ -38,7 +38,7 @@ public sealed class ClockWatchTests
         Hear(2, 0);
         Hear(3, Far);
         Assert.IsNull(_watch.Refusal);
-        CollectionAssert.AreEqual(((ushort, long)[])[(2, 0), (3, Far)], _watch.Skews(_now).ToArray());
+        CollectionAssert.AreEqual(((ushort, long)[])[(2, 0), (3, Far)], _watch.Skews.ToArray());
     }
 
     [TestMethod]
@@ -107,6 +107,33 @@ public sealed class ClockWatchTests
         Hear(3, -20_000, wayMilliseconds: 20_000);
         Pass(8000);
         Assert.IsNotNull(_watch.Refusal, "it is off by more than that");
+    }
+
+    [TestMethod]
+    [DataRow(0, 8000, 0, 0)]
+    [DataRow(0, 0, 8000, 0)]
+    [DataRow(0, 3000, 5000, 0)]
+    [DataRow(4000, 30, 30, 3970)]
+    [DataRow(-4000, 30, 30, -3970)]
+    [DataRow(Far, 0, 8000, Far - 8000)]
+    [DataRow(-Far, 8000, 0, 8000 - Far)]
+    public void Skew_IsOnlyWhatNoDelayExplains(long ahead, long wayThere, long wayBack, long reported)
+    {
+        Hear(2, ahead - wayBack, wayThere + wayBack);
+
+        Assert.AreEqual(reported, _watch.Skews.Single().Ahead);
+    }
+
+    /// <summary>A suspended machine's monotonic clock stands still, while its wall clock goes on.</summary>
+    [TestMethod]
+    public void Suspension_IsNoSkew_ButAClockStepIsFoundWithTheNextSample()
+    {
+        Hear(2, 0);
+        _own = Far;
+        Assert.AreEqual(0, _watch.Skews.Single().Ahead);
+
+        Hear(2, 0);
+        Assert.AreEqual(-Far, _watch.Skews.Single().Ahead);
     }
 
     /// <summary>The process stands still between looking at the one clock and at the other.</summary>

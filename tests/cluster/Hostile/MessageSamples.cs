@@ -168,6 +168,10 @@ internal sealed class MessageSamples(Node sender, Node receiver)
                 _message.WriteByte((byte)kind);
                 EventsMessage.WriteItem(_message, new KeyEvent(KeyEventKinds.Expired, new KeyName(0, [1]), TypeOrder: 0));
                 break;
+            case MessageKind.Probe:
+                return new ProbeMessage(sender.Now, IsServing: true, Lag: null, Backlog: 100, [new("us", IsConfirmed: true, 1000, 1500, 0)]).Write();
+            case MessageKind.ProbeAnswer:
+                return new ProbeAnswerMessage(receiver.Now, sender.Replica.Applied).Write();
             case MessageKind.Usage:
                 return [(byte)kind, 7, (byte)HashKey.Name.Length, .. HashKey.Name];
             case MessageKind.Glance:

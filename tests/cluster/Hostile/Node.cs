@@ -39,6 +39,7 @@ internal sealed class Node : IRoutingSink, IAsyncDisposable
             outbox, keeper, replicator, replicator.Barrier,
             new ReadThrough(
                 Site.Keyspace, new ReadOptions(), outbox, seed: number, keeper, replicator, replicator.Background, wake: static () => { }),
+            new RegionCatchUp(Site.Keyspace, keeper, replicator, outbox),
             new UsageReports(((IReplica)Site.Keyspace).Usage, keeper, outbox),
             new Publication(new MessageHub(), outbox, PeerBudget.Unlimited, static _ => long.MaxValue, static () => { }),
             new RoutingProtocol(number, new RoutingOptions(), this, replicator, outbox),

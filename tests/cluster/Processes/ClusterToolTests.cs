@@ -90,6 +90,32 @@ public sealed class ClusterToolTests
 
     [TestMethod]
     [Timeout(180_000)]
+    public async Task SilentRegion_IsReportedAsUnreachable_AndRemovedOnlyByForce()
+    {
+        using ProcessCluster cluster = await StartAsync(1, settings: new(FastGossip) { ["MAREKVS_REPLICAS"] = "1" });
+        NodeProcess kept = cluster.Nodes[0];
+        NodeProcess lost = await cluster.AddAsync(new Dictionary<string, string> { ["MAREKVS_REGION"] = "us" });
+        await cluster.WaitForMembersAsync(2);
+        using HttpClient http = new() { BaseAddress = new Uri($"http://{kept.Http}") };
+        bool isOk(string path) => http.GetAsync(path).GetAwaiter().GetResult().IsSuccessStatusCode;
+        await Eventually.HoldsAsync("the other region confirms", () => isOk("/caught-up?strict"));
+
+        lost.Kill();
+        await cluster.WaitAsync("it is missed", node =>
+            Figure(node, "cluster_members_down") == 1 && Ask(node, "INFO", "replication").Contains("absent2:", StringComparison.Ordinal));
+        Assert.AreEqual((true, false, 1), (isOk("/caught-up"), isOk("/caught-up?strict"), Figure(kept, "cluster_caught_up")));
+        await AssertAsync(2, "Region us (node 2) is unreachable from here since 2", $"{kept.Resp}", "status");
+        Assert.StartsWith("UNREACHABLE region us may still be serving", Ask(kept, "CLUSTER", "REMOVE", "2"));
+        await AssertAsync(0, "Every write that node 2 accepted after 2", $"{kept.Resp}", "remove", "2", "--force", "--dry-run");
+        await AssertAsync(1, "repeat with --force", $"{kept.Resp}", "remove", "region", "us");
+        Assert.AreEqual(2, Figure(kept, "members"));
+
+        await AssertAsync(0, "Node 2 is removed", $"{kept.Resp}", "remove", "region", "us", "--force");
+        await Eventually.HoldsAsync("no region is missing", () => isOk("/caught-up?strict"));
+    }
+
+    [TestMethod]
+    [Timeout(180_000)]
     public async Task StatusAndRepair_WithAUserOverTls_ReachAllNodes()
     {
         using var authority = new TestAuthority();

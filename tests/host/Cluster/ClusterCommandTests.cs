@@ -118,6 +118,8 @@ public sealed class ClusterCommandTests
     [TestMethod]
     public async Task Joining_SilentSeed_RefusesData()
     {
+        const string Refusal = "LOADING this node is joining the cluster: 0 % done, waiting for the list of members";
+
         // It asks for some rounds, which here take a minute.
         using var seed = new UdpClient(new IPEndPoint(IPAddress.Loopback, 0));
         await using TestNode node = await StartAsync(
@@ -126,13 +128,17 @@ public sealed class ClusterCommandTests
 
         foreach (string command in (string[])["GET a", "EVAL return 1 a", "EVALSHA_RO abc 0", "FCALL f 0"])
         {
-            Assert.AreEqual("-LOADING this node is joining the cluster\r\n", client.Run(command), command);
+            Assert.AreEqual($"-{Refusal}\r\n", client.Run(command), command);
         }
 
         Assert.Contains("\r\nloading:1\r\n", client.Run("INFO persistence"));
         Assert.Contains("\r\nloading_eta_seconds:1\r\n", client.Run("INFO"));
         Assert.Contains("cluster_state:fail", client.Run("CLUSTER INFO"));
-        Assert.AreEqual(503, (int)(await node.Http.GetAsync(new Uri("/ready", UriKind.Relative))).StatusCode);
+        Assert.Contains("\r\ncluster_bootstrap_percent:0\r\n", client.Run("INFO cluster"));
+        Assert.Contains("\r\ncluster_caught_up:0\r\n", client.Run("INFO cluster"));
+        using HttpResponseMessage ready = await node.Http.GetAsync(new Uri("/ready", UriKind.Relative));
+        Assert.AreEqual((503, $"not ready: {Refusal}\n"), ((int)ready.StatusCode, await ready.Content.ReadAsStringAsync()));
+        Assert.AreEqual(503, (int)(await node.Http.GetAsync(new Uri("/caught-up", UriKind.Relative))).StatusCode);
     }
 
     [TestMethod]
@@ -144,6 +150,10 @@ public sealed class ClusterCommandTests
         Assert.Contains("\r\nloading:0\r\n", client.Run("INFO persistence"));
         Assert.DoesNotContain("loading_eta_seconds", client.Run("INFO"));
         Assert.AreEqual(200, (int)(await node.Http.GetAsync(new Uri("/ready", UriKind.Relative))).StatusCode);
+        Assert.AreEqual(200, (int)(await node.Http.GetAsync(new Uri("/caught-up?strict", UriKind.Relative))).StatusCode);
+        Assert.AreEqual(400, (int)(await node.Http.GetAsync(new Uri("/caught-up?lag=soon", UriKind.Relative))).StatusCode);
+        await Eventually.HoldsAsync(
+            "it is complete", () => client.Run("INFO cluster").Contains("cluster_bootstrap_percent:100\r\n", StringComparison.Ordinal));
     }
 
     [TestMethod]

@@ -4,7 +4,7 @@ using Marekvs.Modules.RedisCluster.Tool;
 
 namespace Marekvs.Host.Tests.Cluster;
 
-/// <summary>What <c>marekvs cluster status</c> concludes from the INFO of three nodes. Blanks separate fields.</summary>
+/// <summary>What <c>marekvs cluster status</c> concludes from the INFO of three nodes. Blanks separate fields, and ~ stands for a blank.</summary>
 [TestClass]
 public sealed class ClusterStatusTests
 {
@@ -15,7 +15,13 @@ public sealed class ClusterStatusTests
 
     [TestMethod]
     [DataRow("", "", 0, "", "Last backup: unknown")]
-    [DataRow("member3:state=down,peer_silence_seconds=600", null, 2, "node_down", "last seen 10 min ago")]
+    [DataRow("member3:state=down,peer_silence_seconds=600", null, 2, "node_down",
+        "Node 3 is unreachable from here since 1970-01-12 13:36:40Z (10 min). It has stopped, or is cut off and may still be serving.")]
+    [DataRow("member3:state=down,region=us absent3:seconds=600", null, 2, "region_unreachable",
+        "Region us (node 3) is unreachable from here since 1970-01-12 13:36:40Z (10 min). It may still be serving clients.")]
+    [DataRow("member3:state=down,region=us", "region0:name=default,members_connected=0,lag_seconds=45", 3, "region_unreachable",
+        "It is still running: this tool reached node 3.")]
+    [DataRow("member2:state=active,region=us member3:state=down,region=us", null, 2, "node_down", "remove 3 --dry-run")]
     [DataRow("member3:state=down absent3:seconds=600 cluster_retained_tombstones:12", null, 2, "node_down",
         "Retained:    up to 12 tombstones per node, for node 3 (absent for 10 min)")]
     [DataRow("absent4:seconds=600", "", 0, "node_left", "marekvs cluster remove 4")]
@@ -24,7 +30,7 @@ public sealed class ClusterStatusTests
     [DataRow("member3:state=down", "cluster_protocol:15", 3, "protocol_mismatch", "Stop all nodes, upgrade them")]
     [DataRow("", null, 2, "node_not_checked", "could not be checked (WRONGPASS)")]
     [DataRow("member3:state=down", "cluster_id:b marekvs_version:2", 3, "id_mismatch", "Node 3 has cluster ID b")]
-    [DataRow("member3:state=joining", "cluster_refusal:LOADING cluster_bootstrap_percent:41.5", 2, "node_joining", "has 41% of its")]
+    [DataRow("member3:state=joining", "cluster_refusal:LOADING:~41~%~done,~waiting~for~x", 2, "node_joining", "joining: 41 % done, waiting for x.")]
     [DataRow("member3:state=leaving", "", 2, "node_leaving", "Node 3 is draining")]
     [DataRow("member3:state=active,compatible=0", "", 2, "node_incompatible", "same version and modules")]
     [DataRow("", "cluster_write_refusal:CLUSTERDOWN", 3, "node_refusing", "Node 3 refuses clients")]
@@ -50,12 +56,7 @@ public sealed class ClusterStatusTests
     [DataRow("archive_status:ok", "archive_status:failing archive_lag_seconds:300", 2, "archive_failing", "failing, 5 min behind")]
     public void Status_NamesTheProblem_AndSetsTheExitCode(string first, string? third, int exitCode, string code, string text)
     {
-        InfoFields entry = InfoOf(first);
-        InfoFields?[] reports = [entry, InfoOf(""), third is null ? null : InfoOf(third)];
-        var cluster = new ClusterSnapshot(entry, [.. entry.Lines("member").Select(member => new ClusterNode(
-            member.Number, member.Fields, new ServerAddress("node", member.Number), reports[member.Number - 1], "WRONGPASS"))]);
-
-        ToolResult result = StatusReport.Create(cluster, TimeSpan.FromHours(26));
+        ToolResult result = StatusReport.Create(SnapshotOf(first, "", third), TimeSpan.FromHours(26));
 
         Assert.AreEqual(code, string.Join(' ', JsonNode.Parse(result.Format(asJson: true))!["findings"]!.AsArray().Select(finding => finding!["code"])));
         Assert.Contains(text, result.Format(asJson: false));
@@ -76,5 +77,40 @@ public sealed class ClusterStatusTests
         Assert.AreEqual(suggestsRemoval, report.Contains("marekvs cluster remove 4", StringComparison.Ordinal));
     }
 
-    private static InfoFields InfoOf(string changes) => InfoFields.Parse($"{Healthy} {changes}".Replace(" ", "\r\n", StringComparison.Ordinal));
+    [TestMethod]
+    public void SilentRegion_IsNeitherBehind_NorSuggestedForRemoval()
+    {
+        ClusterSnapshot cluster = SnapshotOf(
+            "member2:state=down,region=us member3:state=down,region=us region1:name=us,members_connected=0,lag_seconds=38", null, null);
+
+        string report = StatusReport.Create(cluster, TimeSpan.Zero).Format(asJson: false);
+
+        Assert.Contains("Region us (nodes 2, 3) is unreachable from here", report);
+        Assert.DoesNotMatchRegex("(?i)behind|remov|replac|down", report);
+    }
+
+    [TestMethod]
+    [DataRow("", "absent3:replicated_through=60.9", "node 3 accepted after 1970-01-01 00:01:00Z is lost", "No partition loses")]
+    [DataRow("cluster_partitions_at_risk:7", "", "node 3 accepted after 1970-01-01 00:02:00Z is lost", "7 partitions are on no serving")]
+    [DataRow("", "absent3:replicated_through=0", "Every write that only node 3 has is lost", "moves its data to removed-")]
+    public void Removal_NamesTheEarliestTime_AndTheLastReplicas(string first, string second, string writes, string rest)
+    {
+        ClusterSnapshot cluster = SnapshotOf($"member3:state=down absent3:replicated_through=120 {first}", second, null);
+
+        string loss = string.Join('\n', new RemovalLoss(cluster, [3]).Describe());
+
+        Assert.Contains(writes, loss);
+        Assert.Contains(rest, loss);
+    }
+
+    private static ClusterSnapshot SnapshotOf(string first, string? second, string? third)
+    {
+        InfoFields entry = InfoOf(first);
+        InfoFields?[] reports = [entry, second is null ? null : InfoOf(second), third is null ? null : InfoOf(third)];
+        return new ClusterSnapshot(entry, [.. entry.Lines("member").Select(member => new ClusterNode(
+            member.Number, member.Fields, new ServerAddress("node", member.Number), reports[member.Number - 1], "WRONGPASS"))]);
+    }
+
+    private static InfoFields InfoOf(string changes) =>
+        InfoFields.Parse($"{Healthy} {changes}".Replace(" ", "\r\n", StringComparison.Ordinal).Replace('~', ' '));
 }

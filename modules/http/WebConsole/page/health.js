@@ -20,11 +20,11 @@ function* doubts({ node, cluster, clients }) {
   yield node.state !== 'serving' && `This node is ${node.state}.`;
   const lost = cluster.regions.filter(region => region.membersConnected === 0).map(region => region.name);
   for (const { name, lagSeconds } of cluster.regions) {
-    yield lost.includes(name) ? `Region ${name} cannot be reached.`
+    yield lost.includes(name) ? `Region ${name} cannot be reached, and may still be serving.`
       : lagSeconds > REGION_LAG_SECONDS_MAX && `Region ${name} is ${duration(lagSeconds)} behind.`;
   }
   for (const member of cluster.members.filter(member => !member.self && member.state !== 'left')) {
-    yield isAbsent(member) && !lost.includes(regionOf(member)) && `Node ${member.node} cannot be reached.`;
+    yield isAbsent(member) && !lost.includes(regionOf(member)) && `Node ${member.node} cannot be reached, and may still be serving.`;
     yield !member.compatible && `Node ${member.node} has incompatible modules.`;
     yield member.lagBytes > LAG_BYTES_MAX && `Node ${member.node} is ${size(member.lagBytes)} behind.`;
     yield Math.abs(member.clockAheadSeconds) > CLOCK_SECONDS_MAX &&

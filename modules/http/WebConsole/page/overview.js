@@ -43,7 +43,7 @@ function describeRegion(region) {
   return [
     `${region.name}${isRemote ? '' : ' (this region)'}`,
     element('span', { className: tone }, `${region.membersConnected} of ${region.members}`),
-    isRemote ? `${duration(region.lagSeconds)}, ${size(region.lagBytes)}` : '–',
+    !isRemote ? '–' : `${region.membersConnected === 0 ? 'unreachable for ' : ''}${duration(region.lagSeconds)}, ${size(region.lagBytes)}`,
     region.roundTripSeconds ? duration(region.roundTripSeconds) : '–',
   ];
 }

@@ -28,7 +28,7 @@ function replicas({ cluster: { replicas, effectiveReplicasMin, underreplicatedPa
 function rebalancing({ node }, info) {
   const [received, moving] = [info.cluster_bootstrap_percent, info.cluster_partitions_rebalancing].map(Number);
   if (node.state === 'loading' && received < 100) {
-    return { tone: 'doubtful', percent: received, text: `this node has received ${Math.floor(received)}% of its partitions` };
+    return { tone: 'doubtful', percent: received, text: `this node is joining, ${Math.floor(received)}% done` };
   }
   const percent = 100 * (1 - moving / PARTITIONS);
   return moving > 0

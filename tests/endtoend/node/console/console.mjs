@@ -61,8 +61,8 @@ await page.route('**/status', async route => {
     { name: 'asia', members: 2, membersConnected: 2, lagSeconds: 40, lagBytes: 1024, roundTripSeconds: 0.06 });
   await route.fulfill({ json });
 });
-await sees('health', /Region <b>us<\/b> cannot be reached.Region asia is 40 s behind.$/);
-await sees('regions', '<b>us</b>0 of 150 s, 2 KiB–asia2 of 240 s, 1 KiB60 ms');
+await sees('health', /Region <b>us<\/b> cannot be reached, and may still be serving.Region asia is 40 s behind.$/);
+await sees('regions', '<b>us</b>0 of 1unreachable for 50 s, 2 KiB–asia2 of 240 s, 1 KiB60 ms');
 await sees('members', 'far:6379<b>us</b>');
 await sees('protection', 'Replicas3 of each partitionRebalancingunknown');
 info = [
