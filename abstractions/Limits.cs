@@ -638,6 +638,9 @@ public static class Limits
     /// <summary>Earlier starts with budgets in use that a node remembers. A share that none of them has used is in doubt.</summary>
     public const int BudgetRunsKept = 4096;
 
+    /// <summary>Bytes of a losing value that the conflict log keeps. Values of up to this size are never paged.</summary>
+    public const int ConflictValueBytesMax = 8192;
+
     /// <summary>The wait for one answer of another node about a budget.</summary>
     public const int BudgetPeerMillisecondsMax = 2000;
 

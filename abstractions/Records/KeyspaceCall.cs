@@ -502,6 +502,10 @@ public abstract class KeyspaceCall
     /// <summary>Deletes every key of a database. The command enters the whole keyspace.</summary>
     public virtual void FlushDatabase() => FlushAll();
 
+    /// <summary>The space of keys that a database stands for now; see <see cref="StoredName"/>.</summary>
+    /// <param name="database">Its number.</param>
+    public virtual int SpaceOf(int database) => database;
+
     /// <summary>Swaps two databases for the rest of the call, which enters the whole keyspace. The host sees to it that
     /// they stay so.</summary>
     /// <param name="first">One.</param>

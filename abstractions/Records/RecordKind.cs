@@ -87,6 +87,9 @@ public sealed class RecordKind
     /// <summary>Tells what the module could have written from what it could not, or null when it writes anything. What
     /// comes from peers is asked before it is taken in; handlers and indexes read only what passed.</summary>
     public RecordTest? Test { get; init; }
+
+    /// <summary>Describes its records to the conflict log; null if their conflicts are not recorded.</summary>
+    public ConflictForm? Conflicts { get; init; }
 }
 
 /// <summary>Tells whether a module could have written an element.</summary>

@@ -30,6 +30,9 @@ public static class DataLayout
     /// <summary>The history of this node's runs, by which budgets recognise a restored disk.</summary>
     public const string BudgetRuns = "budget-runs";
 
+    /// <summary>The conflict log.</summary>
+    public const string Conflicts = "conflicts";
+
     /// <summary>The file that marks a backup.</summary>
     public const string BackupMark = "is-backup";
 

@@ -25,7 +25,7 @@ internal sealed class PluginCatalog
         typeof(INetworkService), typeof(IRespListener), typeof(IStoreObserver), typeof(IStatusSection), typeof(IInfoFields),
         typeof(ICommandObserver), typeof(IClientTracker), typeof(IRedisReplication), typeof(INodePhases), typeof(ICommandLineTools),
         typeof(IChangeSubscriber), typeof(IQueryHandler), typeof(IMemoryConsumer), typeof(IFlushObserver),
-        typeof(IKeyspaceEventPublisher),
+        typeof(IKeyspaceEventPublisher), typeof(IConflictObserver),
     ];
 
     // Nothing loaded is ever given back: a node that starts again in its process would add all of it once more.

@@ -491,6 +491,10 @@ internal static class SettingTable
         "diagnostics.loggedArgumentBytes", "MAREKVS_LOGGED_ARGUMENT_BYTES", "128", LongNumber(1),
         "Maximum bytes per argument shown in SLOWLOG and COMMANDLOG.");
 
+    public static readonly Setting<int> ConflictLogBytes = new(
+        "diagnostics.conflictLogBytes", "MAREKVS_CONFLICT_LOG_BYTES", "8388608", Number(0, 64 * 1024 * 1024),
+        "Memory and disk space of this node's conflict log, in bytes; 0: conflicts are only counted.");
+
     public static readonly Setting<bool> CountsSlotCosts = new(
         "diagnostics.slotStats", "MAREKVS_SLOT_STATS", "false", TrueOrFalse,
         "Track CPU time and traffic per slot for CLUSTER SLOT-STATS.");
@@ -563,7 +567,7 @@ internal static class SettingTable
         MemoryLimit, MemoryMax, WriteLimit, ResidentElements, ReaderThreads, ScrubRecords,
         BusyMilliseconds,
         SlowMicroseconds, SlowLogLength, LargeRequestBytes, LargeRequestLogLength, LargeReplyBytes, LargeReplyLogLength,
-        LoggedArguments, LoggedArgumentBytes, CountsSlotCosts, HasLongReplies,
+        LoggedArguments, LoggedArgumentBytes, ConflictLogBytes, CountsSlotCosts, HasLongReplies,
         LongMilliseconds, CountsDurations, Percentiles,
     ];
 }

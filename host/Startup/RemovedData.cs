@@ -15,7 +15,7 @@ internal static class RemovedData
     private static readonly string[] Entries =
     [
         DataLayout.Journal, DataLayout.Shared, DataLayout.RecordKinds, DataLayout.Following, DataLayout.BackupMark,
-        DataLayout.LoadedRdb, DataLayout.SavedRdb, DataLayout.BudgetRuns,
+        DataLayout.LoadedRdb, DataLayout.SavedRdb, DataLayout.BudgetRuns, DataLayout.Conflicts,
     ];
 
     /// <param name="data">The data directory, which is locked.</param>

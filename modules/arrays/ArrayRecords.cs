@@ -1,3 +1,4 @@
+using System.Text;
 using Marekvs.Abstractions.Rdb;
 using Marekvs.Abstractions.Records;
 
@@ -15,6 +16,7 @@ internal static class ArrayRecords
 {
     internal static readonly RecordKind Element = new((byte)'a', "array element")
     {
+        Conflicts = new ElementConflicts(),
         IsRanked = true,
         Test = static (name, _) => name.Length == ArrayIndex.Bytes && ArrayIndex.Decode(name) <= ArrayIndex.Max,
     };
@@ -31,4 +33,9 @@ internal static class ArrayRecords
         Propagate = ArrayPropagation.Write,
         Rdb = new RdbForm(ArrayDump.Write, ArrayDump.Read, RdbValueType.Array),
     };
+
+    private sealed class ElementConflicts : ConflictForm
+    {
+        public override byte[]? ElementOf(ReadOnlySpan<byte> name, ReadOnlySpan<byte> payload) => Encoding.ASCII.GetBytes($"{ArrayIndex.Decode(name)}");
+    }
 }

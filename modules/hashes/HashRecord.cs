@@ -17,6 +17,7 @@ internal static class HashRecord
 {
     internal static readonly RecordKind Kind = new((byte)'h', "hash field")
     {
+        Conflicts = new ConflictForm(),
         Order = ElementOrder.ByHash,
         InsertionOrderMax = HashShape.PackedFieldsMax,
     };

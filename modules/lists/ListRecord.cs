@@ -20,6 +20,7 @@ internal static class ListRecord
     {
         IsAmendment = ListValue.IsAmendment,
         AnchorOf = ListValue.AnchorOf,
+        Conflicts = new ListConflicts(),
         Copy = Copy,
         IsQueued = true,
         IsRanked = true,
@@ -83,4 +84,17 @@ internal static class ListRecord
 
     private static void Copy(Key source, ReadOnlySpan<byte> position, ReadOnlySpan<byte> payload, Key destination) =>
         destination.Put(Kind, position, ListValue.Copy(destination.Dot, payload));
+
+    private sealed class ListConflicts : ConflictForm
+    {
+        public override bool IsPopped => true;
+
+        public override byte[]? ElementOf(ReadOnlySpan<byte> name, ReadOnlySpan<byte> payload) => null;
+
+        public override bool TryGetValue(ReadOnlySpan<byte> name, ReadOnlySpan<byte> payload, out ReadOnlySpan<byte> value)
+        {
+            value = ListValue.Of(payload);
+            return true;
+        }
+    }
 }

@@ -28,7 +28,7 @@ internal static class SetRecord
     /// <summary>How a member is added.</summary>
     internal static PutOptions Addition => new(ifChanged: true);
 
-    internal static readonly RecordKind Kind = new((byte)'S', "set member") { Order = ElementOrder.ByHash };
+    internal static readonly RecordKind Kind = new((byte)'S', "set member") { Order = ElementOrder.ByHash, Conflicts = new ConflictForm() };
 
     internal static readonly KeyType Type = new("set", order: 4, isSingle: false, EncodingOf, Kind)
     {

@@ -76,6 +76,7 @@ internal static class StreamRecords
 
     internal static readonly RecordKind Pending = new((byte)'p', "stream pending", merge: null, PendingByConsumer)
     {
+        Conflicts = new DeliveryConflicts(),
         Test = static (name, payload) =>
             name.Length == PrefixBytes(name) + PendingTailBytes && PendingEntry.Decode(payload) is var _,
     };

@@ -20,7 +20,7 @@ internal static class StringRecord
     /// <summary>Longest text whose encoding is embstr.</summary>
     private const int EmbeddedBytesMax = 44;
 
-    internal static readonly RecordKind Kind = new((byte)'s', "string");
+    internal static readonly RecordKind Kind = new((byte)'s', "string") { Conflicts = new ConflictForm() };
 
     internal static readonly KeyType Type = new("string", order: 1, isSingle: true, EncodingOf, Kind)
     {

@@ -1,3 +1,5 @@
+using System.Text;
+using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Rdb;
 using Marekvs.Abstractions.Records;
 
@@ -30,6 +32,7 @@ internal static class ZsetRecord
         merge: null,
         new RecordIndex((byte)'Z', "sorted set scores", ScoreEntry.Write, isRanked: true) { NameOffset = Score.Length })
     {
+        Conflicts = new ScoreConflicts(),
         Order = ElementOrder.ByHash,
         Test = static (_, payload) => payload.IsEmpty || Score.IsScore(payload),
     };
@@ -65,4 +68,14 @@ internal static class ZsetRecord
     }
 
     private static string EncodingOf(Key key) => IsPacked(key) ? "listpack" : "skiplist";
+
+    private sealed class ScoreConflicts : ConflictForm
+    {
+        public override bool TryGetValue(ReadOnlySpan<byte> name, ReadOnlySpan<byte> payload, out ReadOnlySpan<byte> value)
+        {
+            double score = payload.IsEmpty ? 0 : Score.Read(payload);
+            value = Encoding.ASCII.GetBytes(double.IsFinite(score) ? RedisNumber.Format(score) : score > 0 ? "inf" : "-inf");
+            return true;
+        }
+    }
 }

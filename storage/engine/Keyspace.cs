@@ -2,6 +2,7 @@ using Marekvs.Abstractions;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Crdt;
+using Marekvs.Abstractions.Hosting;
 using Marekvs.Abstractions.Records;
 using Marekvs.Abstractions.Resp;
 using Marekvs.Abstractions.Services;
@@ -134,7 +135,8 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
             .. _data.Shards.Select(_ => new EngineCall(
                 _data, _context, _reader, _tombstones, _notifications, _refusals, locks, NewRandom())),
         ];
-        _changes = new ChangeCommit(_data, _context, _notifications);
+        var conflicts = new ConflictFinder(_data, _context, [.. (options.Modules?.Extensions ?? []).OfType<IConflictObserver>()]);
+        _changes = new ChangeCommit(_data, _context, _notifications, conflicts);
         var expiry = new Expiry(_context, _changes);
         var commit = new CallCommit(_data, _context, journal, _changes, expiry, options.EntryBytesMax);
         var outside = new OutsideCall(_data, _context, NewRandom, time);

@@ -122,7 +122,7 @@ internal sealed class SimulatedNode : IDisposable
     {
         _store.FailsCommits = false;
         var cluster = new ClusterKnowledge();
-        Modules.Register(_options.Extensions?.Invoke(this) ?? []);
+        Modules.Register([.. _options.Extensions?.Invoke(this) ?? [], new ConflictCheck()]);
         var options = new KeyspaceOptions
         {
             JournalDirectory = _directory.Path,

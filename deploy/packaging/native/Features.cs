@@ -5,6 +5,7 @@ using Marekvs.Modules.Administration.Migration;
 using Marekvs.Modules.Backup.Node;
 using Marekvs.Modules.Backup.Tools;
 using Marekvs.Modules.Diagnostics;
+using Marekvs.Modules.Diagnostics.Conflicts;
 using Marekvs.Modules.Http;
 using Marekvs.Modules.RedisCluster;
 using Marekvs.Modules.RedisCluster.Tool;
@@ -26,6 +27,8 @@ using Marekvs.Modules.Tracking;
 [assembly: CompiledIn("features", "backup", typeof(BackupReport))]
 [assembly: CompiledIn("features", "backup", typeof(BackupCommands))]
 [assembly: CompiledIn("features", "diagnostics", typeof(CommandLogModule))]
+[assembly: CompiledIn("features", "diagnostics", typeof(ConflictRecorder))]
+[assembly: CompiledIn("features", "diagnostics", typeof(ConflictsModule))]
 [assembly: CompiledIn("features", "diagnostics", typeof(HotKeysModule))]
 [assembly: CompiledIn("features", "diagnostics", typeof(LatencyModule))]
 [assembly: CompiledIn("features", "diagnostics", typeof(MemoryModule))]

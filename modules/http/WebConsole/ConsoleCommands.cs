@@ -12,7 +12,7 @@ internal static class ConsoleCommands
         "AUTH", "PING", "SELECT", "INFO", "CLIENT SETNAME", "CLIENT NO-TOUCH", "CLIENT LIST", "SLOWLOG GET",
         "HOTKEYS START", "HOTKEYS GET", "MEMORY USAGE", "SCAN", "TYPE", "PTTL", "STRLEN", "GETRANGE", "HLEN", "HSCAN",
         "SCARD", "SSCAN", "ZCARD", "ZRANGE", "LLEN", "LRANGE", "XLEN", "XRANGE", "ARCOUNT", "ARSCAN",
-        "JSON.GET", "JSON.TYPE", "JSON.ARRLEN", "JSON.OBJLEN", "JSON.OBJKEYS", "FT._LIST", "FT.SEARCH",
+        "JSON.GET", "JSON.TYPE", "JSON.ARRLEN", "JSON.OBJLEN", "JSON.OBJKEYS", "FT._LIST", "FT.SEARCH", "CONFLICTS LIST",
     ];
 
     /// <summary>Makes a command of a message.</summary>

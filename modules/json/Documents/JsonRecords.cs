@@ -31,18 +31,20 @@ internal static class JsonRecords
     public const byte Overrides = 2;
     public const byte Descendants = 3;
     public const int SharedGenerationBytes = 16;
+    public const int PlainNameBytesMax = 24;
+    public const byte Hashed = 0xFE;
 
-    private const int PlainNameBytesMax = 24;
     private const int HashBytes = 16;
-    private const byte Hashed = 0xFE;
 
     public static readonly RecordKind Root = new((byte)'J', "JSON document")
     {
+        Conflicts = new JsonConflicts(isIncrement: false),
         Test = static (name, payload) => name.IsEmpty && Packed.IsValid(ValueIn(payload)),
     };
 
     public static readonly RecordKind Part = new((byte)'j', "JSON value")
     {
+        Conflicts = new JsonConflicts(isIncrement: false),
         IsDependent = true,
         IsRanked = true,
         Test = static (name, payload) => !name.IsEmpty && (ValueIn(payload).IsEmpty || Packed.IsValid(ValueIn(payload))),
@@ -50,6 +52,7 @@ internal static class JsonRecords
 
     public static readonly RecordKind Increment = new((byte)'i', "JSON increment")
     {
+        Conflicts = new JsonConflicts(isIncrement: true),
         IsDependent = true,
         Test = static (name, payload) => !name.IsEmpty && Packed.IsValid(payload) && Packed.TypeOf(payload) is JsonType.Integer or JsonType.Float,
     };

@@ -34,6 +34,14 @@ internal sealed class JsonText(RecordWriter? buffer = null)
 
     public ReadOnlySpan<byte> Written => _text.Written;
 
+    /// <summary>The text of a packed value.</summary>
+    public static ReadOnlySpan<byte> Of(ReadOnlySpan<byte> packed)
+    {
+        var text = new JsonText(new RecordWriter(packed.Length));
+        text.WritePacked(packed);
+        return text.Written;
+    }
+
     public JsonText Write(Key key, JsonNode node)
     {
         if (node.IsUnchanged(key))

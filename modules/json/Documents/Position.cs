@@ -27,6 +27,9 @@ internal static class Position
     /// <summary>The position of a child that was written together with its container.</summary>
     public static byte[] Initial(int index) => Of([Original], index);
 
+    /// <summary>Whether a whole position is an <see cref="Initial"/> one.</summary>
+    public static bool IsInitial(ReadOnlySpan<byte> position) => position is [Original, _, _, _, _, Here];
+
     /// <summary>The beginning of the positions that one write creates between two neighbours, which are empty at the ends.</summary>
     public static byte[] Between(ReadOnlySpan<byte> left, ReadOnlySpan<byte> right, Dot dot) =>
         right.IsEmpty ? [Appended, .. Encode(dot)]

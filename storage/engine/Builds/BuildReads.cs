@@ -31,6 +31,8 @@ internal abstract class BuildReads(BuildServices services, KeySteps steps, int[]
 
     public override int Databases => Services.Data.Databases.Count;
 
+    public override int SpaceOf(int database) => Services.Data.Databases.SpaceOf(database);
+
     public override int? Database { get; set; }
 
     public override IReadOnlyList<KeyType> Types => Services.Data.Types.Types;

@@ -10,7 +10,8 @@ namespace Marekvs.Storage.Engine;
 /// <param name="data">The data.</param>
 /// <param name="context">Says which tombstones may be stored.</param>
 /// <param name="notifications">Tells clients.</param>
-internal sealed class ChangeCommit(KeyspaceData data, CausalContext context, Notifications notifications)
+/// <param name="conflicts">Finds the conflicts of peers' changes.</param>
+internal sealed class ChangeCommit(KeyspaceData data, CausalContext context, Notifications notifications, ConflictFinder conflicts)
 {
     /// <summary>What notifications call a change whose command only the node knows that ran it.</summary>
     public const string ChangedEvent = "replicated";
@@ -20,6 +21,8 @@ internal sealed class ChangeCommit(KeyspaceData data, CausalContext context, Not
 
     private readonly PeerEvents _peers = notifications.Peers;
     private readonly TombstoneSpill _spill = new(data, context);
+
+    public ConflictFinder Conflicts => conflicts;
 
     /// <summary>Sees each change before anything follows from it, while there are replicas.</summary>
     public Action<CallEffects, ChangeCause, EngineCall?>? Propagate { get; set; }
@@ -56,6 +59,11 @@ internal sealed class ChangeCommit(KeyspaceData data, CausalContext context, Not
         {
             Shard shard = data.ShardOf(entry.Partition);
             bool existed = entry.IsCounted;
+            if ((cause == ChangeCause.Peer && entry.Elements is not null) || entry.TypeConflicts is not null)
+            {
+                conflicts.Types.Review(entry, isOfPeer: cause == ChangeCause.Peer, effects.Streamed);
+            }
+
             data.Resident.Settle(shard, entry);
             data.Ledger?.Settle(entry, isWritten: cause is ChangeCause.Client or ChangeCause.Peer);
             if (cause is ChangeCause.Replay or ChangeCause.Upkeep)

@@ -171,7 +171,7 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
         Database = _database;
     }
 
-    private int SpaceOf(int database) => (_swapped ?? _data.Databases.Spaces)[database];
+    public override int SpaceOf(int database) => (_swapped ?? _data.Databases.Spaces)[database];
 
     public override long CountKeys(int database) => CountIn(SpaceOf(database));
 

@@ -31,6 +31,8 @@ internal class OutsideCall(KeyspaceData? data, CausalContext? context, Func<Rand
     public override long CountKeys(int database) =>
         data is null ? 0 : context!.Presence.Count(data, data.Databases.SpaceOf(database)).Keys;
 
+    public override int SpaceOf(int database) => data?.Databases.SpaceOf(database) ?? database;
+
     public override IReadOnlyList<KeyType> Types => data?.Types.Types ?? [];
 
     public override Origin Origin => context?.Origin ?? default;

@@ -185,6 +185,7 @@ internal sealed class GarbageSweeper(KeyspaceData data, CausalContext context, C
                         elements.Load(suffix, dropped);
                     }
 
+                    changes.Conflicts.ReportDropped(entry, suffix, dropped, remover: default);
                     call.Effects.SetElement(entry, suffix, dropped.Tombstones);
                     context.NoteReaped(entry.Partition);
                 }

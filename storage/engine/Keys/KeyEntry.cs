@@ -77,6 +77,9 @@ internal sealed class KeyEntry : KeyHandle
     /// <summary>Null for none. While there are some, the key is listed in the <see cref="TombstoneTable"/>.</summary>
     public IncomingValues? Incoming;
 
+    /// <summary>The IDs of the conflicts that were reported because it has several types; null for none.</summary>
+    public ulong[]? TypeConflicts;
+
     /// <summary>Listed in <see cref="PendingEdits"/>.</summary>
     public bool IsQueuedForFold;
 

@@ -599,6 +599,7 @@ internal sealed class ChunkJoins(
             return;
         }
 
+        commit.Conflicts.Review(partition, name, left.Suffix, mine, state, PeerChange.Of(writer: default, right, theirs));
         if (IsSame(state, mine) || (known.Cell != mine.Cell && IsSame(state, known)))
         {
             return;

@@ -371,7 +371,7 @@ internal sealed class EntryApplier(
     {
         var dot = new Dot(entry.Stamp, entry.Origin);
         TransactionTracking.AddEntry(data, context, entry);
-        _joins.BeginEntry();
+        _joins.BeginEntry(writer: dot);
         JournalEntry.RecordEnumerator records = entry.Records;
         while (records.MoveNext())
         {

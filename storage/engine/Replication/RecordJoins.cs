@@ -17,7 +17,9 @@ internal sealed class RecordJoins(
     private readonly ReplayedExpiry _replayed = new(context, reader);
     private readonly FlushCommit _flushes = new(data, context, changes);
     private readonly RangeJoins _trims = new(data, context);
+    private readonly ConflictFinder? _conflicts = snapshotDigests is null ? changes.Conflicts : null;
     private OverwriteJoins? _overwrites;
+    private Dot _writer;
     private bool _isReplay;
     private bool _isOfComparison;
 
@@ -34,7 +36,9 @@ internal sealed class RecordJoins(
 
     /// <summary>The records of another entry follow.</summary>
     /// <param name="isOfComparison">Whether they are what came of a comparison, and not what somebody wrote.</param>
-    public void BeginEntry(bool isOfComparison = false) => (_moment, _isOfComparison) = (Stamp.Latest, isOfComparison);
+    /// <param name="writer">The dot of a peer's streamed entry.</param>
+    public void BeginEntry(bool isOfComparison = false, Dot writer = default) =>
+        (_moment, _isOfComparison, _writer) = (Stamp.Latest, isOfComparison, writer);
 
     /// <summary>Joins one record of an entry.</summary>
     /// <param name="entry">Its key, resident.</param>
@@ -171,6 +175,7 @@ internal sealed class RecordJoins(
         if (Anchors.Of(data.Types.KindOf(suffix[0]), state) is { } anchor &&
             Clears.RemovesAnchor(entry.Partition, entry.Name, anchor))
         {
+            _conflicts?.ReportDropped(entry, suffix, state, remover: default);
             Effects.Set(entry, suffix, state.Tombstones);
             return;
         }
@@ -198,6 +203,7 @@ internal sealed class RecordJoins(
             return;
         }
 
+        _conflicts?.NoteRepair(clear.Partition);
         Shard shard = data.ShardOf(clear.Partition);
         if (clear.Range is { } range)
         {
@@ -281,7 +287,7 @@ internal sealed class RecordJoins(
 
         Cell brought = LargeValues.Resolve(entry, record);
         RecordKind kind = data.Types.Single!.Kind;
-        Put(entry, [kind.Tag], Joined(entry.Value.Unhidden(), brought, kind, entry));
+        Put(entry, [kind.Tag], Joined(entry.Value.Unhidden(), brought, kind, entry, element: default));
     }
 
     private void Join(KeyEntry entry, byte tag, ReadOnlySpan<byte> element, ReadOnlySpan<byte> delta, Stamp stamp)
@@ -300,14 +306,14 @@ internal sealed class RecordJoins(
                 Adopt(clear.Entries);
             }
 
-            ClearKey(entry, clear);
+            ClearKey(entry, clear, _writer);
             RemoveAnchored(entry, delete);
             return;
         }
 
         if (tag == StorageKeys.RegisterTag)
         {
-            RecordState register = Joined((entry.Elements?.Register ?? default).Unhidden(), delta, kind: null, entry);
+            RecordState register = Joined((entry.Elements?.Register ?? default).Unhidden(), delta, kind: null, entry, element);
             Effects.Set(entry, [tag], register);
             return;
         }
@@ -323,7 +329,7 @@ internal sealed class RecordJoins(
                 return;
             }
 
-            RecordState value = Joined(WithResets(entry, [tag], entry.Value.Unhidden(), delta), delta, kind, entry);
+            RecordState value = Joined(WithResets(entry, [tag], entry.Value.Unhidden(), delta), delta, kind, entry, element);
             context.Counters.Note(entry, element, entry.Value, value);
             Put(entry, [tag], value);
             return;
@@ -338,11 +344,15 @@ internal sealed class RecordJoins(
         RecordState old = (entry.Elements?.Get(_suffix.Written) ?? default).Unhidden();
         RecordState joined = IsNext(old, delta, kind, entry.Partition, out _, out _, out _)
             ? RecordState.Read(delta)
-            : Joined(WithResets(entry, _suffix.Written, old, delta), delta, kind, entry);
+            : Joined(WithResets(entry, _suffix.Written, old, delta), delta, kind, entry, element);
         if (!joined.IsEmpty || !old.IsEmpty)
         {
             context.Counters.Note(entry, element, old, joined);
             Put(entry, _suffix.Written, joined);
+        }
+        else
+        {
+            _conflicts?.ReviewLateDelta(RecordAddress.Of(entry, kind, element), delta, _writer);
         }
     }
 
@@ -350,6 +360,7 @@ internal sealed class RecordJoins(
     {
         foreach ((byte[] suffix, RecordState state) in Anchors.FindDeleted(data.Types, entry, delete))
         {
+            _conflicts?.ReportDropped(entry, suffix, state, _writer);
             Effects.SetElement(entry, suffix, state.Tombstones);
         }
     }
@@ -377,7 +388,7 @@ internal sealed class RecordJoins(
         return follows && (_isReplay || !IsKnown(partition, dot));
     }
 
-    private RecordState Joined(in RecordState old, ReadOnlySpan<byte> delta, RecordKind? kind, KeyEntry entry)
+    private RecordState Joined(in RecordState old, ReadOnlySpan<byte> delta, RecordKind? kind, KeyEntry entry, ReadOnlySpan<byte> element)
     {
         ushort partition = entry.Partition;
         if (kind?.IsAmendment is { } isAmendment &&
@@ -396,10 +407,10 @@ internal sealed class RecordJoins(
             }
         }
 
-        return Joined(old, CellCodec.Read(delta), kind, entry);
+        return Joined(old, CellCodec.Read(delta), kind, entry, element);
     }
 
-    private RecordState Joined(in RecordState old, Cell brought, RecordKind? kind, KeyEntry entry)
+    private RecordState Joined(in RecordState old, Cell brought, RecordKind? kind, KeyEntry entry, ReadOnlySpan<byte> element)
     {
         ushort partition = entry.Partition;
         if (!_isReplay && (context.Faults & (ReplicationFault.ApplyTwice | ReplicationFault.ShipMerged)) == 0)
@@ -407,9 +418,10 @@ internal sealed class RecordJoins(
             brought.DropApplied(dot => context.IsApplied(partition, dot));
         }
 
+        var peer = PeerChange.Of(_writer, brought);
         Clears.Filter(partition, entry.Name, brought, isValue: kind is not null && ReferenceEquals(kind, data.Types.Single?.Kind));
         Cell cell = old.ToCell();
-        if (brought.Dots.Any(static dot => dot.IsUpdate))
+        if (peer.Update.IsUpdate)
         {
             CellRoots.RemoveRootless(brought, cell, root => context.IsApplied(partition, root));
         }
@@ -431,6 +443,11 @@ internal sealed class RecordJoins(
         }
 
         RecordState state = RecordState.From(cell);
+        if (kind is not null && (state.Cell is not null || old.Cell is not null || peer.Update.IsUpdate))
+        {
+            _conflicts?.Review(RecordAddress.Of(entry, kind, element), old, state, peer);
+        }
+
         return kind?.Merge is not null && old.Payload is not null && state.Payload is not null &&
             brought.TryGetVisible(out CellDot theirs) &&
             (_isOfComparison ? MergedPayloads.IsLeft(old.ToCell(), cell) : (old.Stamp > entry.Cut) == (theirs.Stamp > entry.Cut))
@@ -471,21 +488,24 @@ internal sealed class RecordJoins(
         !context.Faults.HasFlag(ReplicationFault.ApplyTwice) && context.IsApplied(partition, dot);
 
     /// <summary>Takes out of a collection what a clear vector covers, element by element where much stays. </summary>
-    public void ClearKey(KeyEntry entry, VersionVector clear)
+    /// <param name="entry">The key.</param>
+    /// <param name="clear">The vector.</param>
+    /// <param name="deleter">The peer's delete, if the vector is all that it has seen. Only then does the vector reveal conflicts.</param>
+    public void ClearKey(KeyEntry entry, VersionVector clear, Dot deleter = default)
     {
         if (entry.IsDamaged)
         {
             Effects.EmptyElements(entry);
         }
 
-        if (entry.Elements is not { IsBlank: false } elements || TryEmpty(entry, clear))
+        if (entry.Elements is not { IsBlank: false } elements || TryEmpty(entry, clear, deleter))
         {
             return;
         }
 
         foreach ((byte[] suffix, RecordState state) in reader.ElementsOf(entry))
         {
-            RecordState left = state.Cleared(clear);
+            RecordState left = Cleared(entry, suffix, state, clear, deleter);
             if (IsSame(left, state))
             {
                 continue;
@@ -504,7 +524,7 @@ internal sealed class RecordJoins(
 
     /// <summary>Nearly always a delete leaves nothing, or the little that was written beside it. Then the collection goes in one step,
     /// without bringing a paged one in, and that little is put back.</summary>
-    private bool TryEmpty(KeyEntry entry, VersionVector clear)
+    private bool TryEmpty(KeyEntry entry, VersionVector clear, Dot deleter)
     {
         List<StoredElement> spared = [];
         DeleteScan? scan = Preload.FindScan(entry);
@@ -512,7 +532,7 @@ internal sealed class RecordJoins(
         long covered = candidates is null ? 0 : scan!.Covered;
         foreach ((byte[] suffix, RecordState state) in candidates ?? _ranges.ElementsOf(entry))
         {
-            RecordState left = state.Cleared(clear);
+            RecordState left = Cleared(entry, suffix, state, clear, deleter);
             if (left.IsEmpty)
             {
                 covered++;
@@ -540,6 +560,17 @@ internal sealed class RecordJoins(
         Effects.EmptyElements(entry);
         spared.ForEach(record => Effects.Set(entry, record.Suffix, record.State));
         return true;
+    }
+
+    private RecordState Cleared(KeyEntry entry, byte[] suffix, in RecordState state, VersionVector clear, Dot deleter)
+    {
+        RecordState left = state.Cleared(clear);
+        if (state.Cell is not null && deleter != default)
+        {
+            _conflicts?.Review(entry.Partition, entry.Name, suffix, state, left, PeerChange.Of(deleter, record: null, clear));
+        }
+
+        return left;
     }
 
     /// <summary>Whether a clear vector took nothing away; it can do nothing else.</summary>

@@ -36,6 +36,7 @@ public sealed class FeatureTests
     [DataRow("backup", "SNAPSHOT HELP")]
     [DataRow("diagnostics", "SLOWLOG LEN")]
     [DataRow("diagnostics", "MEMORY STATS")]
+    [DataRow("diagnostics", "CONFLICTS STATS")]
     [DataRow("redis-cluster", "CLUSTER INFO")]
     [DataRow("redis-replication", "REPLICAOF NO ONE")]
     [DataRow("redis-replication", "REPLCONF capa eof")]

@@ -17,7 +17,7 @@ public sealed class LayerTests
         [
             "Builds", "Calls", "Causality", "Collections", "Cursors", "Deletes", "Eviction", "Expiry", "Keys", "Memory",
             "Notifications", "RemoteKeys", "Repair", "Replication", "Store", "Subscribers", "Tombstones", "Values", "Waits",
-            "Checkpoints",
+            "Checkpoints", "Conflicts",
         ],
         ["Backups", "Export", "Extensions", "Migration"],
         [""],

@@ -1,6 +1,7 @@
 // Logs in, chooses the view and keeps it up to date.
 import { setUpActivity, showActivity } from './activity.js';
 import { Client, ReplyError, toBytes } from './client.js';
+import { setUpConflicts } from './conflicts.js';
 import { find } from './elements.js';
 import { setUpKeys } from './keys.js';
 import { showOverview } from './overview.js';
@@ -59,6 +60,8 @@ function chooseView() {
     find('search').requestSubmit();
   } else if (view === '#indexes') {
     listIndexes(client);
+  } else if (view === '#conflicts') {
+    find('conflict-filter').requestSubmit();
   }
 }
 
@@ -93,6 +96,7 @@ find('login').onsubmit = event => {
 find('logout').onclick = endLogin;
 addEventListener('hashchange', chooseView);
 setUpActivity(client);
+setUpConflicts(client);
 setUpKeys(client);
 setUpQuery(client);
 for (;;) {

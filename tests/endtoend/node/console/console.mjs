@@ -21,12 +21,19 @@ function sees(id, text) {
 // While it is set, the node echoes these fields in place of INFO.
 let info = null;
 
+// While it is set, this reply replaces that of CONFLICTS LIST, which is empty on a single node.
+let conflicts = null;
+const resp = value => value === null ? '$-1\r\n'
+  : Array.isArray(value) ? `*${value.length}\r\n${value.map(resp).join('')}`
+  : typeof value === 'number' ? `:${value}\r\n` : `$${value.length}\r\n${value}\r\n`;
+
 // While it is set, replies wait in this list, and arrive just before the connection closes.
 let delayed = null;
 await page.routeWebSocket(/commands$/, socket => {
   const node = socket.connectToServer();
   socket.onMessage(message => node.send(info && message.startsWith('["INFO"') ? JSON.stringify(['PING', info.join('\r\n')]) : message));
-  node.onMessage(reply => delayed ? delayed.push(reply) : socket.send(reply));
+  node.onMessage(reply => delayed ? delayed.push(reply)
+    : socket.send(conflicts ? Buffer.from(reply.toString('latin1').replace(resp(['0', [], []]), resp(conflicts)), 'latin1') : reply));
   node.onClose(() => {
     delayed?.forEach(reply => socket.send(reply));
     delayed = null;
@@ -90,6 +97,19 @@ for (const [key, text] of [
 await page.getByLabel('Database').fill('3');
 await press('button', 'Search');
 await sees('found', 'elsewhere');
+
+await press('link', 'Conflicts');
+await sees('conflict-list', 'No conflicts.');
+conflicts = ['1f', [Object.entries({
+  id: 'c0ffee', kind: 'value', db: 0, key: '<b>key</b>', type: 'hash', element: '<b>f</b>', value: '<img src=x>', length: 11, 'expires-at': null,
+  'loser-node': 1, 'loser-region': '<b>eu</b>', 'loser-time': 1e12, 'winner-node': null, 'winner-region': null, 'winner-time': null,
+}).flat()], [2]];
+await press('button', 'Show newest');
+await sees('conflict-list', /did not answer: 2.*Overwritten0<b>key<\/b><b>f<\/b><img src=x>node 1 in <b>eu<\/b>2001.*–c0ffee/);
+assert.equal(await page.locator('main b, main img').count(), 0);
+conflicts = null;
+await press('button', 'Older conflicts');
+await sees('conflict-list', 'No conflicts.');
 
 await press('link', 'Search');
 await sees('query', '<b>notes</b>');
