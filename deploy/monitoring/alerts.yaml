@@ -108,6 +108,14 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.job }} lacks writes of another region; /caught-up on its nodes says which."
+      - alert: MarekvsWritesConflicted
+        expr: >-
+          max by (job) (increase(marekvs_module_conflicts_value_total[15m]) + increase(marekvs_module_conflicts_lock_total[15m])
+          + increase(marekvs_module_conflicts_update_total[15m]) + increase(marekvs_module_conflicts_type_total[15m])
+          + increase(marekvs_module_conflicts_delivery_total[15m])) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "Concurrent writes have conflicted in {{ $labels.job }}; CONFLICTS LIST shows them."
       - alert: MarekvsClockWrong
         expr: abs(marekvs_cluster_peer_clock_ahead_seconds) > 1
         for: 5m

@@ -53,6 +53,19 @@ tests:
       - expr: *firing
         eval_time: 8m
         exp_samples: [{labels: '{alertname="MarekvsStoreFailing", instance="db-1"}', value: 1}]
+  - name: a lock was granted twice in one region, and another has only routine races
+    interval: 1m
+    input_series:
+      - {series: 'marekvs_module_conflicts_value_total{job="eu", instance="db-1"}', values: 0x10}
+      - {series: 'marekvs_module_conflicts_lock_total{job="eu", instance="db-1"}', values: 0x5 1x5}
+      - {series: 'marekvs_module_conflicts_update_total{job="eu", instance="db-1"}', values: 0x10}
+      - {series: 'marekvs_module_conflicts_type_total{job="eu", instance="db-1"}', values: 0x10}
+      - {series: 'marekvs_module_conflicts_delivery_total{job="eu", instance="db-1"}', values: 0x10}
+      - {series: 'marekvs_module_conflicts_routine_total{job="us", instance="db-1"}', values: 0+5x10}
+    promql_expr_test:
+      - expr: count by (alertname, job) (ALERTS{alertstate="firing"})
+        eval_time: 8m
+        exp_samples: [{labels: '{alertname="MarekvsWritesConflicted", job="eu"}', value: 1}]
   - name: a node of another cluster ID is in contact
     interval: 1m
     input_series:
