@@ -43,6 +43,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
     private readonly TombstoneSweeper _sweeper;
     private readonly JournalReader _journalReader;
     private readonly StreamTarget _streams;
+    private readonly EntryRelay _relay;
     private readonly PartitionExchange _exchange;
     private readonly CopyStamps _copyStamps;
     private readonly BulkLoader _loader;
@@ -165,11 +166,13 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         var appliers = new Pool<EntryApplier>(() => new EntryApplier(
             _data, _context, locks, journal, _reader, _tombstones, _changes, watches, _waits.Memory, applyLock, gate, logger));
         var deletes = new DeleteSweep(_data, _context, locks, _reader, _tombstones, _changes, _waits.Memory, applyLock);
-        _streams = new StreamTarget(_context, journal, gate, new BatchServices(
+        var batches = new BatchServices(
             _context, applyLock, cursors, overtaken, appliers, deletes, EntriesPerStep: options.RunsInline ? 1 : KeysAhead.Together)
         {
             Memory = options is { BackgroundWork: true, RunsInline: false } ? _waits.Memory : null,
-        });
+        };
+        _streams = new StreamTarget(_context, journal, gate, batches);
+        _relay = new EntryRelay(_context, journal, batches);
         var chunks = new ChunkReader(_data, _reader);
         _exchange = new PartitionExchange(
             _data, _context, locks, journal, _reader, chunks, _tombstones, _changes, watches, overtaken,
@@ -279,6 +282,8 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
 
     /// <inheritdoc/>
     public IStreamTarget Streams => _streams;
+
+    IEntryRelay IReplica.Relay => _relay;
 
     /// <inheritdoc/>
     IPartitionStore IReplica.Partitions => _exchange;
@@ -955,6 +960,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         _archive?.Begin(isNew: state is null);
         _redone.AddRange(RedoRecovery.Open(_builds, _journal, _options.JournalDirectory));
         _incarnations.Open();
+        _relay.Open();
         _copyStamps.Open(Clock.Last);
         _context.Origins.Add([Origin, .. _context.Applied.Origins, .. _context.Clears.Origins]);
     }

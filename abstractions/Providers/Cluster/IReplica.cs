@@ -53,6 +53,9 @@ public interface IReplica
     /// <summary>What it takes in from the journals of peers.</summary>
     IStreamTarget Streams { get; }
 
+    /// <summary>Passes other nodes' journal entries on, and applies those that peers pass on.</summary>
+    IEntryRelay Relay { get; }
+
     /// <summary>What it compares with peers.</summary>
     IPartitionStore Partitions { get; }
 

@@ -22,7 +22,7 @@ internal sealed class AdditionsPass(IReplica replica, PeerPartitions shared)
     private VersionVector? _target;
     private int _passes;
 
-    /// <summary>Whether a stream is bringing an origin's writes, apart from those in its gap.</summary>
+    /// <summary>Whether a stream or relay is bringing an origin's writes, apart from those in its gap.</summary>
     public Func<Origin, bool> IsStreamed { get; set; } = static _ => false;
 
     public bool IsRunning => _target is not null;

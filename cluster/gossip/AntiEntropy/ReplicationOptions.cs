@@ -55,6 +55,9 @@ internal sealed record ReplicationOptions
     /// <summary>Time after which a request that got no answer is made again.</summary>
     public long RetryMilliseconds { get; init; } = 500;
 
+    /// <summary>Whether this node asks for relays. Tests of repair and of late streams turn it off.</summary>
+    public bool UsesRelays { get; init; } = true;
+
     /// <summary>Time between comparisons with one peer.</summary>
     public long CompareMilliseconds { get; init; } = 1000;
 

@@ -1,3 +1,5 @@
+using Marekvs.Abstractions.Cluster;
+
 namespace Marekvs.Cluster.Gossip.Applying;
 
 /// <summary>The part of handling a message that the protocol thread may not be able to do at once.</summary>
@@ -21,4 +23,8 @@ internal sealed record ApplyJob(Action<long> Complete)
 
     /// <summary>Runs last on the protocol thread, in every case.</summary>
     public Action? Release { get; init; }
+
+    /// <summary>The job that applies a batch of journal entries, and then reports the outcome and the time.</summary>
+    public static ApplyJob Of(IPendingBatch batch, Action<ApplyOutcome, long> conclude) =>
+        new(now => conclude(batch.Complete(), now)) { Inline = batch.TryApplyInline, Step = batch.ApplySome, Release = batch.Dispose };
 }

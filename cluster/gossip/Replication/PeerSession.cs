@@ -21,6 +21,8 @@ internal sealed class PeerSession(
         Undelivered = applies.Undelivered,
     };
 
+    public RelaySender Relay { get; } = new(replica, options);
+
     public PartitionComparison Comparison { get; } = new(replica, keeper.With(node), options, background) { Applies = applies.Of(node, Lane.Bulk) };
 
     public PartitionServer Server { get; } = new(replica, keeper.With(node), options, background);

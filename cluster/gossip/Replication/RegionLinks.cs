@@ -34,7 +34,8 @@ internal sealed class RegionLinks(IReplica replica, ReplicationOptions options, 
             foreach (PeerSession peer in region.Peers)
             {
                 peer.Sender.RoundTrip = roundTrips.To(peer.Node);
-                peer.Sender.WindowScale = peer.Server.WindowScale = options.WindowScale(peer.Sender.RoundTrip, members - region.Peers.Length);
+                peer.Sender.WindowScale = peer.Server.WindowScale = peer.Relay.WindowScale =
+                    options.WindowScale(peer.Sender.RoundTrip, members - region.Peers.Length);
             }
 
             long? acknowledged = region.Peers.Where(peer => peer.Sender.IsStreaming).Min(peer => (long?)peer.Sender.Acknowledged);

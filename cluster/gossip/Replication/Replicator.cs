@@ -87,7 +87,10 @@ internal sealed class Replicator(
     /// <summary>Whether the others have all that is here, if only in memory.</summary>
     public bool IsDispensable => !keeper.TracksHoldings || (keeper.IsDispensable && IsTakenIn);
 
-    public bool Takes(MessageKind kind) => kind is >= MessageKind.Resume and <= MessageKind.Pause;
+    private RelayReceiver Relays => field ??= new RelayReceiver(replica, keeper, options, NeedsRelay, outbox);
+
+    public bool Takes(MessageKind kind) =>
+        kind is (>= MessageKind.Resume and <= MessageKind.Pause) or MessageKind.RelayRequest or MessageKind.RelayBatch;
 
     public void Follow(ClusterView view, long now)
     {
@@ -124,6 +127,7 @@ internal sealed class Replicator(
         session.HasReported = false;
         session.Reported = (now - options.StatusMilliseconds, -1, keeper.Version);
         session.Sender.Stop();
+        StopRelays(session);
         session.Receiver.Start(now);
         _rounds += 1000;
         session.Comparison.Start(now, _rounds);
@@ -143,6 +147,8 @@ internal sealed class Replicator(
             session.Sender.Stop();
             session.Comparison.Stop();
             session.Server.Stop();
+            StopRelays(session);
+            Array.ForEach(_ordered, other => Relays.Discover(other, other.HeardAt));
             Load.DownloadFrom(node)?.Stop();
             UpdateWriters();
         }
@@ -161,6 +167,7 @@ internal sealed class Replicator(
         session.HeardAt = now;
         session.Receiver.Expect(now);
         session.Comparison.Expect(now);
+        Relays.Expect(session, now);
         Load.DownloadFrom(node)?.Expect(now);
     }
 
@@ -215,6 +222,7 @@ internal sealed class Replicator(
         Stability.Advance();
         Load.Tick(_ordered, now);
         Gaps.Tick(_ordered, now);
+        Relays.Tick(now);
         long retained = long.MaxValue;
         long bound = long.MaxValue;
         foreach (PeerSession session in _ordered)
@@ -227,7 +235,7 @@ internal sealed class Replicator(
             bound = session.IsInOtherRegion ? bound : Math.Min(bound, session.Backlog.Bound(replica.Journal, session.Sender, session.HeardAt, now));
             if (_members.Contains(session.Node))
             {
-                retained = Math.Min(retained, session.Sender.Kept);
+                retained = Math.Min(retained, Math.Min(session.Sender.Kept, session.Relay.Retained));
             }
         }
 
@@ -264,7 +272,8 @@ internal sealed class Replicator(
         {
             session = new PeerSession(node, replica, keeper, options, Background, Applies) { HeardAt = now };
             session.Receiver.ObstacleChanged = UpdateWriters;
-            session.Comparison.Additions.IsStreamed = origin => IsConnectedWriter(origin) && _sessions[origin.Node].Receiver.HasBegun;
+            session.Comparison.Additions.IsStreamed = origin =>
+                (IsConnectedWriter(origin) && _sessions[origin.Node].Receiver.HasBegun) || Relays.Follows(origin, session.Status);
             _sessions.Add(node, session);
             _ordered = [.. _sessions.Values.OrderBy(one => one.Node)];
         }
@@ -323,6 +332,11 @@ internal sealed class Replicator(
             Send(session, Lane.Prompt, batch);
         }
 
+        while (session.Relay.Next() is { } relayed)
+        {
+            Send(session, Lane.Prompt, relayed);
+        }
+
         SendAnswers(session, now);
         while (session.Comparison.NextKeys(now) is { } keys)
         {
@@ -334,7 +348,7 @@ internal sealed class Replicator(
             Send(session, Lane.Bulk, asked);
         }
 
-        if (!Load.PausesComparisons && session.Comparison.IsDue(now) && !DefersRepair(session))
+        if (!Load.PausesComparisons && session.Comparison.IsDue(now) && !DefersRepair(session) && !AwaitsRelay(session, now))
         {
             Send(session, Lane.Bulk, session.Comparison.Next(now, WantsVectors(session), IsFlooded(session)));
         }
@@ -349,6 +363,25 @@ internal sealed class Replicator(
 
     /// <summary>A joining node does not fetch from another region what its own can supply.</summary>
     private bool DefersRepair(PeerSession session) => session.IsInOtherRegion && _joining.Contains(replica.Origin.Node) && !keeper.NeedsOtherRegions;
+
+    private bool AwaitsRelay(PeerSession session, long now)
+    {
+        Relays.Discover(session, now);
+        return Relays.IsCatchingUpWith(session.Status!.Value);
+    }
+
+    /// <summary>A new node gets each key once, by bulk load and repair.</summary>
+    private bool NeedsRelay(Origin origin, long now) => options.UsesRelays && _activeAt is not null && !_incarnation.IsUnconfirmed &&
+        !(replica.Start == ReplicaStart.New && _joining.Contains(replica.Origin.Node)) && !keeper.IsLoading &&
+        !(StreamOf(origin) is { } writer && now - writer.HeardAt <= options.IdleBeatMilliseconds * 3 / 2);
+
+    private void StopRelays(PeerSession session)
+    {
+        session.Relay.Stop();
+        Relays.Disconnect(session);
+    }
+
+    private bool AwaitWriters(Stamp through) => Relays.Await(through) & Barrier.AwaitAll(through);
 
     private void SendAnswers(PeerSession session, long now)
     {
@@ -366,7 +399,7 @@ internal sealed class Replicator(
         }
     }
 
-    /// <summary>Whether a peer has applied what no stream will bring here.</summary>
+    /// <summary>Whether a peer has applied what no stream or relay will bring here.</summary>
     private bool WantsVectors(PeerSession session)
     {
         if (session.Status is not { } status)
@@ -376,7 +409,7 @@ internal sealed class Replicator(
 
         VersionVector own = replica.Applied;
         VersionVector beyond = status.Applied.Clone();
-        beyond.Forget(dot => dot.Origin == replica.Origin || own.Covers(dot) || IsStreaming(dot.Origin));
+        beyond.Forget(dot => dot.Origin == replica.Origin || own.Covers(dot) || IsStreaming(dot.Origin) || Relays.Delivers(dot.Origin, own));
         return beyond.Count > 0 && keeper.IsBehind(session.Node, beyond);
     }
 
@@ -384,7 +417,7 @@ internal sealed class Replicator(
     /// is still catching up: a closer look at what differs would find only what comes anyway. A full disk stops the streams, though,
     /// and only repair can then bring the deletes that free it.</summary>
     private bool IsFlooded(PeerSession session) => replica.IsWritable && (
-        session.Sender.Lag > options.WindowBytes || _joining.Contains(session.Node) ||
+        session.Sender.Lag > options.WindowBytes || _joining.Contains(session.Node) || Relays.IsLagging ||
         _ordered.Any(writer => writer.IsConnected && writer.Status is { } status &&
             status.End.Position - replica.Streams.CursorOf(writer.Node).Position > options.WindowBytes));
 
@@ -404,9 +437,13 @@ internal sealed class Replicator(
         }
     }
 
-    private bool IsStreaming(Origin origin) =>
-        (keeper.TracksHoldings || !keeper.HasHoles) && _sessions.TryGetValue(origin.Node, out PeerSession? writer) &&
-        writer.IsConnected && writer.Status?.Origin == origin;
+    private bool IsStreaming(Origin origin) => (keeper.TracksHoldings || !keeper.HasHoles) && StreamOf(origin) is not null;
+
+    /// <summary>The session whose stream brings an origin. It brings earlier incarnations until it has caught up.</summary>
+    private PeerSession? StreamOf(Origin origin) => _sessions.GetValueOrDefault(origin.Node) is { IsConnected: true } writer &&
+        (writer.Status?.Origin == origin || (writer.IsApplying && replica.Streams.CursorOf(writer.Node).Position < writer.FirstEnd))
+            ? writer
+            : null;
 
     private void Take(PeerSession session, ReadOnlySpan<byte> message, long now)
     {
@@ -436,6 +473,7 @@ internal sealed class Replicator(
             case MessageKind.Status:
                 bool isFirst = !session.HasReported;
                 TakeStatus(session, StatusMessage.Read(ref reader, message));
+                Relays.Discover(session, now);
                 if (isFirst)
                 {
                     // It may write under a new number, and its stream no longer bring what it wrote under the last.
@@ -446,6 +484,12 @@ internal sealed class Replicator(
                     HurryIfBehind(session, now);
                 }
 
+                break;
+            case MessageKind.RelayRequest:
+                session.Relay.Take(RelayRequestMessage.Read(ref reader));
+                break;
+            case MessageKind.RelayBatch:
+                Relays.Take(session, RelayBatchMessage.Read(ref reader, out ReadOnlySpan<byte> relayed), relayed, now);
                 break;
             case MessageKind.Roots:
                 TakeRoots(session, RootsMessage.Read(ref reader), now);
@@ -470,7 +514,7 @@ internal sealed class Replicator(
             case MessageKind.Records:
                 RecordsMessage records = RecordsMessage.Read(ref reader, out ReadOnlySpan<byte> chunks);
                 Load.DownloadFrom(session.Node)?.Take(records, chunks, now);
-                session.Comparison.Take(records, chunks, Barrier.AwaitAll, now);
+                session.Comparison.Take(records, chunks, AwaitWriters, now);
                 SendAnswers(session, now);
                 break;
             case MessageKind.Joined:
@@ -543,6 +587,7 @@ internal sealed class Replicator(
             UpdateWriters();
         }
 
+        session.Relay.UpdateRetained(status);
         keeper.Hear(session.Node, status);
         if (keeper.IsUnderstood(session.Node))
         {

@@ -117,13 +117,7 @@ internal sealed class StreamReceiver(ushort node, IReplica replica, WantedPartit
         }
 
         IPendingBatch batch = replica.Streams.Receive(origin, range, Applies.Retain(entries));
-        var job = new ApplyJob(at => Conclude(batch.Complete(), range, isAwaited, at))
-        {
-            Inline = batch.TryApplyInline,
-            Step = batch.ApplySome,
-            Release = batch.Dispose,
-        };
-        Applies.Post(job, now);
+        Applies.Post(ApplyJob.Of(batch, (outcome, at) => Conclude(outcome, range, isAwaited, at)), now);
     }
 
     private void Conclude(ApplyOutcome outcome, JournalRange range, bool isAwaited, long now)

@@ -759,6 +759,7 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
                 _undelivered.Dropped),
             new("throttled_seconds_total", "Time that writes were delayed by backpressure from a lagging peer.",
                 _replicator.ThrottledMilliseconds / 1000.0),
+            new("relayed_entries_total", "Writes received through another node than their writer.", _context.Replica.Relay.AppliedEntries),
             new("partitions_loaded_total", "Partitions received completely by bulk load.", _replicator.Load.Loaded),
             new("repair_keys_total", "Keys received by anti-entropy repair; a large key counts once per part.",
                 _replicator.Sessions.Sum(session => session.Comparison.Joined)),

@@ -42,6 +42,12 @@ internal enum MessageKind : byte
     /// <summary>Nodes with which the sender is connected, and the receiver may be soon.</summary>
     Met = 13,
 
+    /// <summary>Asks for a third node's entries from the receiver's journal.</summary>
+    RelayRequest = 14,
+
+    /// <summary>Such entries, or a refusal.</summary>
+    RelayBatch = 15,
+
     /// <summary>Which partitions the sender has.</summary>
     Holding = 20,
 

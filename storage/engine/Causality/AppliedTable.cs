@@ -33,9 +33,13 @@ internal sealed class AppliedTable
     private PartitionVectors _above = new();
     private PartitionSet _partitions = PartitionSet.All;
     private volatile int _detachedCount;
+    private volatile int _version;
     private volatile PartitionSet? _attached = PartitionSet.All;
 
     public AppliedTable() => _detached = new DetachedPartitions(Streamed);
+
+    /// <summary>See <see cref="IEntryRelay.Version"/>. It changes only while the <see cref="ApplyLock"/> is held exclusively.</summary>
+    public int Version => _version;
 
     /// <summary>Whether some attached partition's vector differs from the others'.</summary>
     public bool IsUneven
@@ -141,6 +145,18 @@ internal sealed class AppliedTable
         lock (_lock)
         {
             return Streamed(origin);
+        }
+    }
+
+    /// <summary>Finds the partitions in which <see cref="RaiseStream"/> counts for an origin, and a timestamp that they have all reached.</summary>
+    /// <returns>No partitions if the origin has a gap.</returns>
+    public (Stamp After, PartitionSet Partitions) FindMissing(Origin origin)
+    {
+        lock (_lock)
+        {
+            PartitionSet subscribed = PartitionSet.Of(_detached.SubscribedTo(origin));
+            Stamp after = subscribed.Count > 0 ? Stamp.Min(_base[origin], Streamed(origin)) : _base[origin];
+            return (after, _gaps.ContainsKey(origin) ? PartitionSet.None : Attached.Union(subscribed));
         }
     }
 
@@ -280,6 +296,7 @@ internal sealed class AppliedTable
     {
         lock (_lock)
         {
+            _version += _detachedCount > 0 ? 1 : 0;
             _detached.Begin(origin, filter, before);
             if (floor > Stamp.Zero)
             {
@@ -636,7 +653,7 @@ internal sealed class AppliedTable
         return true;
     }
 
-    private void NoteDetached() => (_detachedCount, _attached) = (_detached.Count, null);
+    private void NoteDetached() => (_detachedCount, _attached, _version) = (_detached.Count, null, _version + 1);
 
     /// <summary>Up to where the stream of an origin was taken in since the start. The common vector may say more: what
     /// comparisons brought to attached partitions did not come to the others.</summary>

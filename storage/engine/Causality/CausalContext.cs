@@ -91,6 +91,9 @@ internal sealed class CausalContext
     /// <summary>Which multi-key writes are visible in each key; maintained only in a sharded cluster.</summary>
     public TransactionStamps Transactions { get; } = new();
 
+    /// <summary>The other nodes' entries that this node can relay.</summary>
+    public RelayIndex Relayable { get; } = new();
+
     /// <summary>Says what is here, and what may go.</summary>
     public Presence Presence { get; }
 

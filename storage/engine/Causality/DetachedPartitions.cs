@@ -31,6 +31,9 @@ internal sealed class DetachedPartitions(Func<Origin, Stamp> streamed)
 
     public bool Contains(ushort partition) => _own.Contains(partition);
 
+    /// <summary>The partitions that have a floor for an origin.</summary>
+    public IEnumerable<ushort> SubscribedTo(Origin origin) => All.Where(partition => IndexOf(partition, origin) >= 0);
+
     /// <summary>The origins listed for a partition.</summary>
     public IEnumerable<Origin> OriginsOf(ushort partition)
     {
@@ -131,6 +134,8 @@ internal sealed class DetachedPartitions(Func<Origin, Stamp> streamed)
     /// <param name="before">What the node's stream brought until now.</param>
     public void Begin(Origin origin, StreamFilter filter, PartitionSet before)
     {
+        // A relay may have advanced the origin beyond the stream's start, without the partitions that get a floor now.
+        Stamp relayed = streamed(origin);
         foreach ((ushort partition, _) in _own.All)
         {
             if (!filter.Partitions.Contains(partition))
@@ -145,13 +150,13 @@ internal sealed class DetachedPartitions(Func<Origin, Stamp> streamed)
                 Unsubscribe(partition, origin.Node);
                 if (filter.Floor != Stamp.Latest)
                 {
-                    SetFloor(partition, origin, filter.Floor);
+                    SetFloor(partition, origin, Stamp.Max(filter.Floor, relayed));
                 }
             }
             else if (IndexOf(partition, origin) < 0)
             {
-                // The node writes under a new origin, and nothing of that was left out.
-                SetFloor(partition, origin, Stamp.Zero);
+                // The node writes under a new origin, and its stream has left nothing of that out.
+                SetFloor(partition, origin, relayed);
             }
         }
     }

@@ -74,8 +74,20 @@ internal sealed class PartitionHoldings(
     {
         using (applyLock.Exclusive())
         {
-            return held.Contains(partition) &&
-                context.Applied.TryAttach(partition, context.Origin, cursors.Nodes);
+            if (!held.Contains(partition) || !context.Applied.TryAttach(partition, context.Origin, cursors.Nodes))
+            {
+                return false;
+            }
+
+            // Earlier entries were journaled without their records of this partition.
+            VersionVector earlier = context.Applied.In(partition);
+            context.Applied.JoinStreamedInto(earlier);
+            foreach ((Origin origin, Stamp stamp) in earlier.Entries)
+            {
+                context.Relayable.Exclude(origin, stamp);
+            }
+
+            return true;
         }
     }
 

@@ -100,6 +100,12 @@ internal sealed class EntryApplier(
         isSkipped = mask == 0;
         if (isSkipped)
         {
+            if (entry.Stamp > context.Applied.StreamedOf(entry.Origin))
+            {
+                // Repair brought this write, so it is in no journal entry of its origin.
+                context.Relayable.Exclude(entry.Origin, entry.Stamp);
+            }
+
             // Repair may have overtaken it during the preload, which must not count for the next entry.
             Preload.Release();
             return ApplyOutcome.Applied;
@@ -158,6 +164,12 @@ internal sealed class EntryApplier(
             section.BeginScan();
         }
 
+        if (AppliesParts)
+        {
+            context.Relayable.Exclude(entry.Origin, entry.Stamp);
+        }
+
+        context.Relayable.Add(entry.Origin, entry.Stamp, journal);
         if (journal.TryAppend(entry.Body, entry.Count, entry.Stamp, entry.Closed, entry.Origin, mayWait: mayWait) is < 0 and long failure)
         {
             return failure == JournalLog.WouldWait ? null : ApplyOutcome.NoRoom;

@@ -18,7 +18,7 @@ internal sealed class JournalReader(
     : IJournalSource
 {
     /// <summary>Journal bytes looked at in one read, whoever wrote them.</summary>
-    private const long BytesReadMax = 8 * 1024 * 1024;
+    public const long BytesReadMax = 8 * 1024 * 1024;
 
     private readonly RecordWriter _last = new();
     private JournalRange _lastRange;

@@ -106,6 +106,13 @@ internal readonly ref struct ReplicatedEntry
         writer.Truncate(records == 0 ? start : writer.Length);
     }
 
+    /// <summary>Sets <see cref="IsPartial"/> in an entry that has been written.</summary>
+    public static void MarkPartial(RecordWriter writer, int start)
+    {
+        Span<byte> records = writer.At(start + 24, sizeof(uint));
+        BinaryPrimitives.WriteUInt32LittleEndian(records, BinaryPrimitives.ReadUInt32LittleEndian(records) | PartialFlag);
+    }
+
     /// <summary>Begins one of the <see cref="EntryParts"/> in an empty writer.</summary>
     public void BeginPart(RecordWriter part) => part.WriteBytes(_bytes[..HeaderBytes]);
 

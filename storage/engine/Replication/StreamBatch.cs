@@ -3,8 +3,8 @@ using Marekvs.Abstractions.Crdt;
 
 namespace Marekvs.Storage.Engine;
 
-/// <summary>One batch of a peer's stream, applied entry by entry. It may move to another thread between two steps.</summary>
-internal sealed class StreamBatch(BatchServices services, IncomingStream stream, Origin origin, JournalRange range, ReadOnlyMemory<byte> entries)
+/// <summary>One batch of a stream or relay, applied entry by entry. It may move to another thread between two steps.</summary>
+internal sealed class StreamBatch(BatchServices services, IEntrySource source, Origin origin, JournalRange range, ReadOnlyMemory<byte> entries)
     : IPendingBatch
 {
     private readonly CausalContext _context = services.Context;
@@ -55,9 +55,9 @@ internal sealed class StreamBatch(BatchServices services, IncomingStream stream,
     public ApplyOutcome Complete()
     {
         services.Overtaken.ReportSkipped();
-        if (_outcome == ApplyOutcome.Applied && !stream.IsClosed)
+        if (_outcome == ApplyOutcome.Applied)
         {
-            services.Cursors.Set(origin.Node, stream.Start with { Position = range.To });
+            source.Publish(services.Cursors, origin.Node, range);
         }
 
         return _outcome ?? throw new InvalidOperationException("The batch has not been applied.");
@@ -84,7 +84,7 @@ internal sealed class StreamBatch(BatchServices services, IncomingStream stream,
         try
         {
             Stamp latest = _context.LatestAcceptable;
-            _outcome = !stream.IsNext(origin, range) ? ApplyOutcome.OutOfPlace : range.Closed > latest ? ApplyOutcome.TooEarly : null;
+            _outcome = !source.IsNext(origin, range) ? ApplyOutcome.OutOfPlace : range.Closed > latest ? ApplyOutcome.TooEarly : null;
             for (int i = 0; i < services.EntriesPerStep && _outcome is null && _offset < entries.Length; i++)
             {
                 if (!TryApplyNext(latest, mayWait))
@@ -142,6 +142,11 @@ internal sealed class StreamBatch(BatchServices services, IncomingStream stream,
             return false;
         }
 
+        if (outcome == ApplyOutcome.Applied && !isSkipped)
+        {
+            source.NoteEntry();
+        }
+
         _offset += _parts is null ? entry.Length : ReplicatedEntry.Read(rest).Length;
         _parts = null;
         return true;
@@ -155,7 +160,8 @@ internal sealed class StreamBatch(BatchServices services, IncomingStream stream,
         }
 
         _context.Clock.Observe(range.Closed);
-        (stream.Position, _outcome) = (range.To, ApplyOutcome.Applied);
+        source.NoteBatch(range);
+        _outcome = ApplyOutcome.Applied;
         Dispose();
     }
 }
@@ -176,17 +182,47 @@ internal sealed record BatchServices(
     public MemoryWaits? Memory { get; init; }
 }
 
-/// <summary>A peer's stream, from one start to the next.</summary>
-internal sealed class IncomingStream(JournalCursor start)
+/// <summary>The stream or relay that a batch belongs to.</summary>
+internal interface IEntrySource
 {
-    public JournalCursor Start { get; } = start;
+    /// <summary>Whether a batch may be applied now. The <see cref="ApplyLock"/> is shared.</summary>
+    bool IsNext(Origin origin, JournalRange range);
 
-    /// <summary>The end of the last applied batch. The published cursor follows when that batch is completed.</summary>
-    public long Position { get; set; } = start.Position;
+    /// <summary>Called after each entry that was not skipped.</summary>
+    void NoteEntry()
+    {
+    }
+
+    /// <summary>Called after the last entry of a batch.</summary>
+    void NoteBatch(JournalRange range)
+    {
+    }
+
+    /// <summary>Called on the protocol thread when an applied batch is completed.</summary>
+    void Publish(StreamCursors cursors, ushort node, JournalRange range)
+    {
+    }
+}
+
+/// <summary>A peer's stream, from one start to the next.</summary>
+internal sealed class IncomingStream(JournalCursor start) : IEntrySource
+{
+    // The end of the last applied batch. The published cursor follows when that batch is completed.
+    private long _position = start.Position;
 
     /// <summary>Set with the <see cref="ApplyLock"/> held exclusively; unfinished batches stop.</summary>
     public bool IsClosed { get; set; }
 
-    public bool IsNext(Origin origin, JournalRange range) => !IsClosed && Start.Journal != Guid.Empty &&
-        Start.Incarnation == origin.Incarnation && range.From == Position && range.To >= range.From;
+    public bool IsNext(Origin origin, JournalRange range) => !IsClosed && start.Journal != Guid.Empty &&
+        start.Incarnation == origin.Incarnation && range.From == _position && range.To >= range.From;
+
+    public void NoteBatch(JournalRange range) => _position = range.To;
+
+    public void Publish(StreamCursors cursors, ushort node, JournalRange range)
+    {
+        if (!IsClosed)
+        {
+            cursors.Set(node, start with { Position = range.To });
+        }
+    }
 }

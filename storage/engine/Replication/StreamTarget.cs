@@ -91,6 +91,7 @@ internal sealed class StreamTarget(CausalContext context, JournalLog journal, Pu
     /// <returns>False if the journal cannot take it.</returns>
     private bool TryOpenGap(Origin origin, Stamp floor)
     {
+        context.Relayable.Exclude(origin, floor);
         if (floor <= context.Applied.BaseOf(origin) || context.Faults.HasFlag(ReplicationFault.IgnoreGap))
         {
             return true;

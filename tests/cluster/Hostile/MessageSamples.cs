@@ -21,6 +21,7 @@ internal sealed class MessageSamples(Node sender, Node receiver)
     private readonly RecordWriter _message = new();
     private ulong _call;
     private ulong _told;
+    private uint _relay;
 
     /// <summary>The round of comparisons the receiver is in.</summary>
     public uint Round { get; set; } = 1;
@@ -40,6 +41,9 @@ internal sealed class MessageSamples(Node sender, Node receiver)
             case MessageKind.Roots:
                 Round = RootsMessage.Read(ref reader).Round;
                 break;
+            case MessageKind.RelayRequest:
+                _relay = RelayRequestMessage.Read(ref reader).Id;
+                break;
         }
     }
 
@@ -58,6 +62,13 @@ internal sealed class MessageSamples(Node sender, Node receiver)
                 break;
             case MessageKind.Batch:
                 WriteBatch();
+                break;
+            case MessageKind.RelayRequest:
+                new RelayRequestMessage(Id: 1, sender.Replica.Origin, receiver.Replica.Applied[sender.Replica.Origin], Position: 0, PartitionSet.Of(Partitions))
+                    .Write(_message);
+                break;
+            case MessageKind.RelayBatch:
+                new RelayBatchMessage(_relay, new JournalRange(0, 0, Stamp.Zero), sender.Replica.History.Clock.Last, RelayEnd.Journal).Write(_message);
                 break;
             case MessageKind.Acknowledge:
                 new AcknowledgeMessage(

@@ -109,7 +109,7 @@ public sealed class JsonDocumentTests
     public void Write_ThatOvertakesItsDocument_IsKept()
     {
         using var cluster = new ScenarioCluster(
-            Delivery.Stream, static options => options with { Replication = options.Replication with { CompareMilliseconds = 60_000 } });
+            Delivery.Stream, static options => options with { Replication = options.Replication with { CompareMilliseconds = 60_000, UsesRelays = false } });
         cluster.Cut(cluster.A, cluster.C);
         cluster.Run(cluster.A, "JSON.SET j $ [1]");
         cluster.WaitUntil(() => ScenarioCluster.Answer(cluster.B, "EXISTS j") == "1", "B has the document");

@@ -162,17 +162,22 @@ public sealed class OvertakingTests
         cluster.Check();
     }
 
-    /// <summary>Comparisons would bring the write before its stream does.</summary>
+    /// <summary>Repair and relays would bring the write before its stream does.</summary>
     internal static SimulationOptions OnlyStreams(SimulationOptions options) => options with
     {
-        Replication = options.Replication with { CompareMilliseconds = SimulationOptions.NeverMilliseconds },
+        Replication = options.Replication with { CompareMilliseconds = SimulationOptions.NeverMilliseconds, UsesRelays = false },
     };
 
     /// <summary>D removes what B wrote, and tells C in its stream, which has not got what B wrote; A learns of it from C, and
     /// then C and D are gone. Whoever claims to have applied a removal must carry it out.</summary>
     internal static void OutliveWitnesses(ExchangeFault fault)
     {
-        using var cluster = new ScenarioCluster(Delivery.Stream, options => options with { Nodes = 4, ExchangeFault = fault });
+        using var cluster = new ScenarioCluster(Delivery.Stream, options => options with
+        {
+            Nodes = 4,
+            ExchangeFault = fault,
+            Replication = options.Replication with { UsesRelays = false },
+        });
         cluster.Run(cluster.A, "RPUSH l old");
         cluster.Agree();
         cluster.Cut(cluster.B, cluster.A);
