@@ -57,6 +57,6 @@ internal sealed class ProbedPeer(long connectedAt, long cursor)
     }
 
     /// <summary>The progress that the peer has reported, with the time since then added to its staleness.</summary>
-    public RegionProgress? ProgressWith(string region, long now) =>
+    public ProbedRegion? ProgressWith(string region, long now) =>
         Probe?.Find(region) is { } progress ? progress with { Staleness = progress.Staleness + (now - _probeReceivedAt) } : null;
 }

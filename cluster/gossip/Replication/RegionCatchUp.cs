@@ -102,7 +102,7 @@ internal sealed class RegionCatchUp(IReplica replica, PartitionKeeper keeper, IS
             _peers.GetValueOrDefault(peer.Node)?.Confirm(vector => IsApplied(peer, vector));
         }
 
-        RegionProgress[] own = [.. _regions.Select(region => Measure(view, region.Name, now)).OfType<RegionProgress>()];
+        ProbedRegion[] own = [.. _regions.Select(region => Measure(view, region.Name, now)).OfType<ProbedRegion>()];
         ProbedPeer?[] neighbours =
         [
             .. view.RegionMembers.Where(member => member is { IsSelf: false, State: MemberState.Active or MemberState.Leaving })
@@ -162,7 +162,7 @@ internal sealed class RegionCatchUp(IReplica replica, PartitionKeeper keeper, IS
         return !keeper.TracksHoldings || !uncovered.Members.Any(partition => replica.Partitions.IsBehind(partition, written));
     }
 
-    private RegionProgress? Measure(ClusterView view, string region, long now)
+    private ProbedRegion? Measure(ClusterView view, string region, long now)
     {
         (ProbedPeer Peer, long Backlog)[] answering =
         [
@@ -178,7 +178,7 @@ internal sealed class RegionCatchUp(IReplica replica, PartitionKeeper keeper, IS
 
         bool isConfirmed = Array.TrueForAll(answering, link => link.Peer.ConfirmedAt is not null);
         bool isComplete = isConfirmed && answering.Length == MembersOf(view, region).Count();
-        return new RegionProgress(
+        return new ProbedRegion(
             region, isConfirmed, answering.Max(link => link.Peer.Lag),
             isComplete ? now - answering.Min(link => link.Peer.ConfirmedAt) : null, answering.Max(link => link.Backlog));
     }

@@ -36,9 +36,9 @@ internal sealed record RegionStanding(string Name)
 
     /// <param name="nodes">The progress of each serving node of this region; null for one without contact.</param>
     /// <param name="now">Milliseconds.</param>
-    public RegionStanding Update(RegionProgress?[] nodes, long now)
+    public RegionStanding Update(ProbedRegion?[] nodes, long now)
     {
-        RegionProgress[] reaching = [.. nodes.OfType<RegionProgress>()];
+        ProbedRegion[] reaching = [.. nodes.OfType<ProbedRegion>()];
         if (reaching.Length == 0)
         {
             return new RegionStanding(Name) { Backlog = IsBehind ? Backlog : 0 };

@@ -16,7 +16,7 @@ namespace Marekvs.Cluster.Gossip.Wire;
 /// <param name="Lag">How far its whole region is behind the reachable ones; null while it is returning.</param>
 /// <param name="Backlog">The journal bytes that its region lacked when it returned.</param>
 /// <param name="Regions">The sender's own progress with each region that it reaches.</param>
-internal sealed record ProbeMessage(long SentAt, bool IsServing, long? Lag, long Backlog, RegionProgress[] Regions)
+internal sealed record ProbeMessage(long SentAt, bool IsServing, long? Lag, long Backlog, ProbedRegion[] Regions)
 {
     /// <summary>Keeps sums of these numbers from overflowing.</summary>
     private const long NumberMax = long.MaxValue / 4;
@@ -25,11 +25,11 @@ internal sealed record ProbeMessage(long SentAt, bool IsServing, long? Lag, long
     {
         (long sentAt, bool isServing) = (ReadNumber(ref reader), reader.ReadByte() == 1);
         (long? lag, long backlog) = (ReadOptional(ref reader), ReadNumber(ref reader));
-        List<RegionProgress> regions = [];
+        List<ProbedRegion> regions = [];
         while (reader.Remaining > 0)
         {
             int length = reader.ReadLength();
-            regions.Add(new RegionProgress(
+            regions.Add(new ProbedRegion(
                 Encoding.UTF8.GetString(reader.ReadBytes(length)), reader.ReadByte() == 1, ReadNumber(ref reader),
                 ReadOptional(ref reader), ReadNumber(ref reader)));
         }
@@ -45,7 +45,7 @@ internal sealed record ProbeMessage(long SentAt, bool IsServing, long? Lag, long
         writer.WriteByte(IsServing ? (byte)1 : (byte)0);
         writer.WriteInt64(Lag ?? -1);
         writer.WriteInt64(Backlog);
-        foreach (RegionProgress region in Regions)
+        foreach (ProbedRegion region in Regions)
         {
             byte[] name = Encoding.UTF8.GetBytes(region.Name);
             writer.WriteLength(name.Length);
@@ -59,7 +59,7 @@ internal sealed record ProbeMessage(long SentAt, bool IsServing, long? Lag, long
         return writer.ToArray();
     }
 
-    public RegionProgress? Find(string region) => Array.Find(Regions, progress => progress.Name == region);
+    public ProbedRegion? Find(string region) => Array.Find(Regions, progress => progress.Name == region);
 
     private static long ReadNumber(ref RecordReader reader) =>
         ReadOptional(ref reader) ?? throw new RecordFormatException("a number is missing in a probe");
@@ -78,7 +78,7 @@ internal sealed record ProbeMessage(long SentAt, bool IsServing, long? Lag, long
 /// <param name="Lag">The greatest lag behind one of them.</param>
 /// <param name="Staleness">It has all that the region had this long ago; null unless that is confirmed for every member.</param>
 /// <param name="Backlog">The most journal bytes that it lacked of one of them when they connected.</param>
-internal sealed record RegionProgress(string Name, bool IsConfirmed, long Lag, long? Staleness, long Backlog);
+internal sealed record ProbedRegion(string Name, bool IsConfirmed, long Lag, long? Staleness, long Backlog);
 
 /// <summary><c>kind u8 | probe i64 | applied vector</c></summary>
 /// <param name="ProbedAt">The probe's <see cref="ProbeMessage.SentAt"/>.</param>
