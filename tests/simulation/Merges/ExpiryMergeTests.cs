@@ -139,7 +139,7 @@ public sealed class ExpiryMergeTests
         new("a write does not undo PERSIST", $"SADD k ann; {Renew}", "X PERSIST k; Y SADD k eve", "", "set ann eve"),
     ];
 
-    /// <summary>The known anomalies of docs/consistency.md. A change here needs a change there.</summary>
+    /// <summary>Listed in docs/anomalies.md. A change here needs a change there.</summary>
     private static readonly ExpiryStory[] Anomalies =
     [
         new("a counter outlasts an unseen TTL", "INCRBY k 5", "Y EXPIREAT k @100", "X INCR k", "string 6"),
