@@ -32,9 +32,17 @@ internal sealed class ConflictReports(KeyspaceData data, CausalContext context, 
         return XxHash3.HashToUInt64(at.Element, (long)XxHash3.HashToUInt64(head.Written));
     }
 
-    /// <summary>The visible write of a record. That of a counter has no value.</summary>
-    public static CellDot WriteOf(in RecordState state) =>
-        !state.HasCounter && state.TryGetBase(out CellDot write) ? write : new CellDot(state.Origin, state.Stamp, DotState.Dead, default);
+    /// <summary>The visible write of a record. That of a counter is its last increment, and has no value.</summary>
+    public static CellDot WriteOf(in RecordState state)
+    {
+        if (state.Cell is { HasCounter: true } counter)
+        {
+            CounterSlot last = counter.Slots.MaxBy(static slot => slot.Updated.Value);
+            return new CellDot(last.Origin, last.Updated, DotState.Dead, default);
+        }
+
+        return !state.IsCounter && state.TryGetBase(out CellDot write) ? write : new CellDot(state.Origin, state.Stamp, DotState.Dead, default);
+    }
 
     /// <summary>The expiry time that belongs to one of the values of a record.</summary>
     public static long DeadlineOf(Cell? record, Origin origin)

@@ -52,7 +52,7 @@ internal sealed class HiddenTypes(KeyspaceData data, CausalContext context, Conf
     private ulong[] Report(KeyEntry entry)
     {
         KeyType? shown = data.Types.TypeOf(entry);
-        Dot winner = entry.Value.IsVisible ? entry.Value.Dot : default;
+        Dot winner = entry.Value.IsVisible ? ConflictReports.WriteOf(entry.Value).Dot : default;
         List<(RecordKind Kind, byte[] Name, RecordState State)> hidden = [];
         for (ElementTree.Position at = entry.Elements!.Tree.First(); at.IsValid; at = at.Next())
         {
@@ -63,7 +63,7 @@ internal sealed class HiddenTypes(KeyspaceData data, CausalContext context, Conf
 
             if (type == shown)
             {
-                winner = winner == default ? at.State.Dot : winner;
+                winner = winner == default ? ConflictReports.WriteOf(at.State).Dot : winner;
             }
             else if (hidden.Count < (type.Kind.Conflicts is null ? 1 : ConflictReports.HiddenRecordsMax))
             {
@@ -73,7 +73,7 @@ internal sealed class HiddenTypes(KeyspaceData data, CausalContext context, Conf
 
         // The copy of a key has both types under one dot, and is no new conflict.
         List<ulong> ids = [];
-        foreach ((RecordKind kind, byte[] name, RecordState state) in hidden.Where(record => record.State.Dot != winner))
+        foreach ((RecordKind kind, byte[] name, RecordState state) in hidden.Where(record => ConflictReports.WriteOf(record.State).Dot != winner))
         {
             var address = RecordAddress.Of(entry, kind, name);
             reports.Report(address, ConflictKind.Type, basis: default, ConflictReports.WriteOf(state), winner, state.Deadline);

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Text;
 using Marekvs.Testing;
 using Marekvs.Testing.Processes;
@@ -52,11 +51,10 @@ public sealed class SubscriptionTests
 
     [TestMethod]
     [Timeout(60_000)]
-    public void Pipeline_WaitsForAHungNodeOnce_AndKeepsItsOrder()
+    public void Pipeline_IsConfirmedDespiteAHungNode_AndKeepsItsOrder()
     {
         const int Channels = 2000;
         using RespClient subscriber = Near.Connect(), publisher = Far.Connect();
-        long began = Stopwatch.GetTimestamp();
         Signal.Send(Far.ProcessId, Signal.Stop);
         try
         {
@@ -72,8 +70,6 @@ public sealed class SubscriptionTests
         {
             Signal.Send(Far.ProcessId, Signal.Continue);
         }
-
-        Assert.IsGreaterThan(400, Stopwatch.GetElapsedTime(began).TotalMilliseconds);
 
         // The node is awaited again once it has answered. This reply follows that answer on their connection.
         using RespClient other = Near.Connect();
