@@ -131,7 +131,7 @@ const verdict = await page.evaluate(async () => {
   status.cluster.members.push({ node: 2, state: 'down', compatible: true });
   return (await import('./console/health.js')).judge(status);
 });
-assert.deepEqual(verdict, { tone: 'doubtful', title: 'Needs attention', findings: ['Node 2 cannot be reached.'] });
+assert.deepEqual(verdict, { tone: 'doubtful', title: 'Needs attention', findings: ['Node 2 cannot be reached, and may still be serving.'] });
 assert.deepEqual(complaints, []);
 
 await press('button', 'Log out');
