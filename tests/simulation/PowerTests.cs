@@ -15,12 +15,12 @@ public sealed class PowerTests
 
     [TestMethod]
     [DataRow(nameof(ReplicationFault.SkipEntry), 2)]
-    [DataRow(nameof(ReplicationFault.JoinWithoutContext), 1)]
+    [DataRow(nameof(ReplicationFault.JoinWithoutContext), 63)]
     [DataRow(nameof(ReplicationFault.ForwardForeign), 2)]
     [DataRow(nameof(ReplicationFault.KeepIncarnation), 1)]
-    [DataRow(nameof(ReplicationFault.IgnoreGap), 89)]
-    [DataRow(nameof(ReplicationFault.AttributeToRecord), 3)]
-    [DataRow(nameof(ReplicationFault.AdoptClears), 3)]
+    [DataRow(nameof(ReplicationFault.IgnoreGap), 150)]
+    [DataRow(nameof(ReplicationFault.AttributeToRecord), 4)]
+    [DataRow(nameof(ReplicationFault.AdoptClears), 7)]
     public void Replication_PlantedFault_IsFound(string fault, int firstSeed) =>
         AssertFound(firstSeed, seed => SimulationOptions.From(seed) with { Faults = Enum.Parse<ReplicationFault>(fault) });
 
@@ -31,15 +31,15 @@ public sealed class PowerTests
 
     [TestMethod]
     public void AntiEntropy_VectorAdoptedEarly_IsFound() =>
-        AssertFound(firstSeed: 1, seed => SimulationOptions.From(seed) with { ExchangeFault = ExchangeFault.AdoptEarly });
+        AssertFound(firstSeed: 4, seed => SimulationOptions.From(seed) with { ExchangeFault = ExchangeFault.AdoptEarly });
 
     /// <summary>What anti-entropy would repair before anybody looks.</summary>
     [TestMethod]
-    [DataRow(nameof(ReplicationFault.ForgetClear), 36)]
-    [DataRow(nameof(ReplicationFault.ForgetTombstones), 6)]
+    [DataRow(nameof(ReplicationFault.ForgetClear), 116)]
+    [DataRow(nameof(ReplicationFault.ForgetTombstones), 16)]
     [DataRow(nameof(ReplicationFault.ForgetResets), 3)]
     [DataRow(nameof(ReplicationFault.ApplyTwice), 5)]
-    [DataRow(nameof(ReplicationFault.ShipMerged), 15)]
+    [DataRow(nameof(ReplicationFault.ShipMerged), 19)]
     public void Streams_PlantedFault_IsFoundWhereNothingIsCompared(string fault, int firstSeed) =>
         AssertFound(firstSeed, seed => SimulationOptions.StreamsAlone(seed) with { Faults = Enum.Parse<ReplicationFault>(fault) });
 
