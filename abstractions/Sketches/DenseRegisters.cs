@@ -1,3 +1,7 @@
+using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
+using System.Runtime.Intrinsics;
+
 namespace Marekvs.Abstractions.Sketches;
 
 /// <summary>Registers of 6 bits side by side, the first in the low bits of the first byte; four of them fill three bytes.
@@ -14,6 +18,11 @@ internal static class DenseRegisters
     private const int Max = ValueCount - 1;
     private const int GroupRegisters = 4;
     private const int GroupBytes = 3;
+
+    // A block has the registers that fill one vector at a byte each.
+    private const int BlockRegisters = 16;
+    private const int BlockBytes = BlockRegisters * Bits / 8;
+    private const int Blocks = HyperLogLog.Registers / BlockRegisters;
 
     /// <summary>The value of a register.</summary>
     public static int Get(ReadOnlySpan<byte> dense, int register) =>
@@ -38,14 +47,28 @@ internal static class DenseRegisters
     /// <summary>Raises registers of one byte each to these.</summary>
     public static void RaiseTo(ReadOnlySpan<byte> dense, Span<byte> registers)
     {
-        for (int i = 0; i < HyperLogLog.Registers; i += GroupRegisters)
+        for (int block = 0; block < Blocks; block++)
         {
-            int bits = ReadGroup(dense[(i / GroupRegisters * GroupBytes)..]);
-            foreach (ref byte register in registers.Slice(i, GroupRegisters))
-            {
-                register = Math.Max(register, (byte)(bits & Max));
-                bits >>= Bits;
-            }
+            Span<byte> target = registers.Slice(block * BlockRegisters, BlockRegisters);
+            Vector128.Max(Vector128.Create<byte>(target), ReadBlock(dense, block)).CopyTo(target);
+        }
+    }
+
+    /// <summary>Raises these to registers of one byte each.</summary>
+    public static void Raise(Span<byte> dense, ReadOnlySpan<byte> registers)
+    {
+        for (int block = 0; block < Blocks; block++)
+        {
+            WriteBlock(dense, block, Vector128.Max(Vector128.Create(registers[(block * BlockRegisters)..]), ReadBlock(dense, block)));
+        }
+    }
+
+    /// <summary>Raises these to other dense registers.</summary>
+    public static void Unite(Span<byte> dense, ReadOnlySpan<byte> other)
+    {
+        for (int block = 0; block < Blocks; block++)
+        {
+            WriteBlock(dense, block, Vector128.Max(ReadBlock(other, block), ReadBlock(dense, block)));
         }
     }
 
@@ -93,16 +116,31 @@ internal static class DenseRegisters
         }
     }
 
-    /// <summary>Writes registers of one byte each.</summary>
-    public static void Write(ReadOnlySpan<byte> registers, Span<byte> dense)
+    /// <summary>Spreads the sixteen registers of a block over one byte each.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static Vector128<byte> ReadBlock(ReadOnlySpan<byte> dense, int block)
     {
-        for (int i = 0; i < HyperLogLog.Registers; i += GroupRegisters)
-        {
-            int bits = registers[i] | (registers[i + 1] << Bits) | (registers[i + 2] << (2 * Bits)) |
-                (registers[i + 3] << (3 * Bits));
-            WriteGroup(dense[(i / GroupRegisters * GroupBytes)..], bits);
-        }
+        ReadOnlySpan<byte> bytes = dense.Slice(block * BlockBytes, BlockBytes);
+        Vector128<byte> packed = Vector128.Create(MemoryMarshal.Read<ulong>(bytes), MemoryMarshal.Read<uint>(bytes[sizeof(ulong)..])).AsByte();
+        Vector128<uint> groups = Vector128.Shuffle(packed, Vector128.Create((byte)0, 1, 2, 12, 3, 4, 5, 12, 6, 7, 8, 12, 9, 10, 11, 12)).AsUInt32();
+        return ((groups & Lane(0)) | ((groups << 2) & Lane(1)) | ((groups << 4) & Lane(2)) | ((groups << 6) & Lane(3))).AsByte();
     }
+
+    /// <summary>The inverse of <see cref="ReadBlock"/>.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static void WriteBlock(Span<byte> dense, int block, Vector128<byte> registers)
+    {
+        Vector128<uint> spread = registers.AsUInt32();
+        Vector128<uint> groups = (spread & Lane(0)) | ((spread & Lane(1)) >> 2) | ((spread & Lane(2)) >> 4) | ((spread & Lane(3)) >> 6);
+        Vector128<byte> packed = Vector128.Shuffle(groups.AsByte(), Vector128.Create((byte)0, 1, 2, 4, 5, 6, 8, 9, 10, 12, 13, 14, 3, 3, 3, 3));
+        Span<byte> bytes = dense.Slice(block * BlockBytes, BlockBytes);
+        MemoryMarshal.Write(bytes, packed.AsUInt64()[0]);
+        MemoryMarshal.Write(bytes[sizeof(ulong)..], packed.AsUInt32()[2]);
+    }
+
+    /// <summary>Selects one register of each group after spreading.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static Vector128<uint> Lane(int register) => Vector128.Create((uint)Max << (8 * register));
 
     private static int ReadGroup(ReadOnlySpan<byte> group) => group[0] | (group[1] << 8) | (group[2] << 16);
 

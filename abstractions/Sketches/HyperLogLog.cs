@@ -122,10 +122,13 @@ public sealed class HyperLogLog
         byte[] dense = new byte[DenseBytes];
         _bytes.AsSpan(0, HeaderBytes).CopyTo(dense);
         dense[EncodingAt] = Dense;
-        DenseRegisters.Write(registers, dense.AsSpan(HeaderBytes));
+        DenseRegisters.Raise(dense.AsSpan(HeaderBytes), registers);
         (_bytes, _length) = (dense, DenseBytes);
         return true;
     }
+
+    /// <summary>Raises a dense sketch to registers of one byte each.</summary>
+    internal void RaiseDense(ReadOnlySpan<byte> registers) => DenseRegisters.Raise(_bytes.AsSpan(HeaderBytes), registers);
 
     /// <summary>Raises registers to those of another sketch, and lays all side by side.</summary>
     /// <param name="other">A sound one.</param>

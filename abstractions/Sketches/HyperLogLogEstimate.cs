@@ -12,13 +12,11 @@ public static class HyperLogLogEstimate
     /// <param name="registers">All registers, one byte each.</param>
     public static long Of(ReadOnlySpan<byte> registers)
     {
+        Span<byte> dense = stackalloc byte[DenseRegisters.Bytes];
+        dense.Clear();
+        DenseRegisters.Raise(dense, registers);
         Span<int> counts = stackalloc int[DenseRegisters.ValueCount];
-        counts.Clear();
-        foreach (byte register in registers)
-        {
-            counts[register]++;
-        }
-
+        DenseRegisters.CountValues(dense, counts);
         return OfCounts(counts);
     }
 

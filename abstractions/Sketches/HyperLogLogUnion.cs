@@ -92,12 +92,16 @@ public static class HyperLogLogUnion
             sketch.MakeDense();
         }
 
-        for (int i = 0; i < registers.Length; i++)
+        // A sparse sketch becomes dense when it has grown too long.
+        for (int at = 0; !sketch.IsDense && registers[at..].IndexOfAnyExcept((byte)0) is >= 0 and int zeros; at++)
         {
-            if (registers[i] > 0)
-            {
-                sketch.Raise(i, registers[i]);
-            }
+            at += zeros;
+            sketch.Raise(at, registers[at]);
+        }
+
+        if (sketch.IsDense)
+        {
+            sketch.RaiseDense(registers);
         }
 
         sketch.MarkStale();

@@ -99,7 +99,7 @@ public readonly ref struct HyperLogLogView
                 throw Corrupt();
             }
 
-            foreach (ref byte register in registers.Slice(first, run.Length))
+            foreach (ref byte register in registers.Slice(first, run.Value > 0 ? run.Length : 0))
             {
                 register = Math.Max(register, (byte)run.Value);
             }
@@ -119,11 +119,7 @@ public readonly ref struct HyperLogLogView
     {
         if (IsDense)
         {
-            for (int i = 0; i < HyperLogLog.Registers; i++)
-            {
-                DenseRegisters.Raise(dense, i, (byte)DenseRegisters.Get(Registers, i));
-            }
-
+            DenseRegisters.Unite(dense, Registers);
             return;
         }
 

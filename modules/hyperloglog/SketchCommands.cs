@@ -52,9 +52,7 @@ internal static class SketchCommands
     {
         if (call.Args.Count > 2)
         {
-            return TryUnite(call, firstSource: 1, out byte[] registers, out _, out Reply mistake)
-                ? Reply.Integer(HyperLogLogEstimate.Of(registers))
-                : mistake;
+            return CountUnion(call);
         }
 
         if (!SketchKey.TryOpen(call, call.Args[1], out SketchKey key, out Reply error))
@@ -86,8 +84,10 @@ internal static class SketchCommands
 
     internal static Reply Merge(in CommandCall call)
     {
+        Span<byte> registers = stackalloc byte[HyperLogLog.Registers];
+
         // The destination is only checked: its registers are no addition, and would survive a concurrent delete.
-        if (!TryUnite(call, firstSource: 2, out byte[] registers, out bool isDense, out Reply error) ||
+        if (!TryUnite(call, firstSource: 2, registers, out bool isDense, out Reply error) ||
             !SketchKey.TryOpen(call, call.Args[1], out SketchKey destination, out error))
         {
             return error;
@@ -101,11 +101,17 @@ internal static class SketchCommands
         return Reply.Ok;
     }
 
+    private static Reply CountUnion(in CommandCall call)
+    {
+        Span<byte> registers = stackalloc byte[HyperLogLog.Registers];
+        return TryUnite(call, firstSource: 1, registers, out _, out Reply error) ? Reply.Integer(HyperLogLogEstimate.Of(registers)) : error;
+    }
+
     /// <summary>Takes the largest of each register over the sources of a command, and checks all its keys.</summary>
     private static bool TryUnite(
-        scoped in CommandCall call, int firstSource, out byte[] registers, out bool isDense, out Reply error)
+        scoped in CommandCall call, int firstSource, scoped Span<byte> registers, out bool isDense, out Reply error)
     {
-        registers = new byte[HyperLogLog.Registers];
+        registers.Clear();
         isDense = false;
         error = default;
         for (int i = 1; i < call.Args.Count; i++)
@@ -117,9 +123,11 @@ internal static class SketchCommands
 
             try
             {
-                if (key.Exists)
+                isDense |= key.Exists && key.Sketch.IsDense;
+
+                // Only a sparse destination can turn out to be corrupt.
+                if (key.Exists && (i >= firstSource || !key.Sketch.IsDense))
                 {
-                    isDense |= key.Sketch.IsDense;
                     key.Sketch.RaiseTo(i < firstSource ? new byte[HyperLogLog.Registers] : registers);
                 }
             }

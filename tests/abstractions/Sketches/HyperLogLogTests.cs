@@ -29,6 +29,31 @@ public sealed class HyperLogLogTests
     }
 
     [TestMethod]
+    [DataRow(true)]
+    [DataRow(false)]
+    public void Raise_AllRegistersAtOnce_EqualsRaisingEach(bool isDense)
+    {
+        var random = new Random(3);
+        (HyperLogLog atOnce, HyperLogLog each) = (HyperLogLog.Create(), HyperLogLog.Create());
+        byte[] expected = new byte[HyperLogLog.Registers], read = new byte[HyperLogLog.Registers];
+        for (int round = 0; round < 2; round++)
+        {
+            byte[] registers = [.. expected.Select(_ => (byte)random.Next(64))];
+            HyperLogLogUnion.Raise(atOnce, registers, isDense);
+            foreach ((int i, byte value) in registers.Index().Where(static register => register.Item > 0))
+            {
+                each.Raise(i, value);
+                expected[i] = Math.Max(expected[i], value);
+            }
+        }
+
+        atOnce.View.RaiseTo(read);
+        CollectionAssert.AreEqual(expected, read);
+        CollectionAssert.AreEqual(each.Bytes.ToArray(), atOnce.Bytes.ToArray());
+        Assert.AreEqual(each.View.Count(), HyperLogLogEstimate.Of(expected));
+    }
+
+    [TestMethod]
     [DataRow(1)]
     [DataRow(2)]
     public void Raise_AnyRegisters_BothFormsAgree(int seed)
