@@ -9,6 +9,9 @@ public interface ICommandStatistics
     /// <summary>The counters of every command, each followed by those of its subcommands.</summary>
     IEnumerable<CommandCounters> ReadCommands();
 
+    /// <summary>The slow calls of all commands together.</summary>
+    SlowCalls ReadSlowCalls();
+
     /// <summary>The number of error replies for each error code.</summary>
     IEnumerable<(string Code, long Count)> ReadErrors();
 

@@ -32,6 +32,9 @@ internal sealed class CommandService(ClientRegistry clients) : ICommandCatalog, 
             Slow = entry.Slow,
         };
 
+    public SlowCalls ReadSlowCalls() =>
+        Table.All.Aggregate(SlowCalls.None, static (sum, entry) => entry.Slow.Count == 0 ? sum : SlowCalls.Sum(sum, entry.Slow));
+
     public IEnumerable<(string Code, long Count)> ReadErrors()
     {
         foreach ((string code, long count) in clients.Statistics.Errors.Snapshot())

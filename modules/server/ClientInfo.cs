@@ -72,7 +72,7 @@ internal sealed class ClientInfo(
         text.Add("avg_pipeline_length_sum", commands);
         text.Add("avg_pipeline_length_cnt", pipelines);
         text.Add("avg_pipeline_length", (double)commands / Math.Max(1, pipelines), 2);
-        SlowCalls slow = calls.ReadCommands().Select(entry => entry.Slow).Aggregate(SlowCalls.None, SlowCalls.Sum);
+        SlowCalls slow = calls.ReadSlowCalls();
         text.Add("slowlog_commands_count", slow.Count);
         text.Add("slowlog_commands_time_ms_max", slow.MicrosecondsMax / 1e3, 2);
         text.Add("slowlog_commands_time_ms_sum", slow.Microseconds / 1e3, 2);

@@ -8,14 +8,16 @@ namespace Marekvs.Modules.Server;
 /// <summary>CONFIG and its subcommands.</summary>
 internal sealed class ConfigCommands(IRuntimeConfig config, IConfigEditor editor, MessageHub messages, Action resetStatistics)
 {
+    private (string Name, byte[] Bytes)[] Names => field ??= [.. config.Names.Select(static name => (name, Encoding.ASCII.GetBytes(name)))];
+
     public Reply Get(in CommandCall call)
     {
         List<string> found = [];
-        foreach (string name in config.Names)
+        foreach ((string name, byte[] bytes) in Names)
         {
             for (int i = 2; i < call.Args.Count; i++)
             {
-                if (GlobPattern.Matches(call.Args[i], Encoding.ASCII.GetBytes(name), ignoreCase: true))
+                if (GlobPattern.Matches(call.Args[i], bytes, ignoreCase: true))
                 {
                     found.Add(name);
                     break;

@@ -19,6 +19,7 @@ public sealed class InfoModule(
     : IModule
 {
     private readonly ResetCounters _counters = new(statistics, scripts);
+    private volatile Reading? _lastReading;
 
     public string Name => "server";
 
@@ -78,11 +79,17 @@ public sealed class InfoModule(
     /// <summary>A section that reads the node's statistics by name, and ends with those that have no name in Redis.</summary>
     private InfoSection WithStatistics(string name, Action<InfoText, Dictionary<string, long>> write) => new(name, IsDefault: true, text =>
     {
-        IReadOnlyList<NodeStatistic> all = statistics.ReadAll();
-        write(text, all.ToDictionary(static one => one.Name, static one => (long)one.Value));
-        foreach (NodeStatistic one in all.Where(one => one.Section == name))
+        // The sections of one reply share a reading.
+        Reading reading = _lastReading is { } last && last.Reply == text ? last : _lastReading = new Reading(text, statistics.ReadAll());
+        write(text, reading.ByName);
+        foreach (NodeStatistic one in reading.All.Where(one => one.Section == name))
         {
             _counters.Write(text, one.Name, (long)one.Value);
         }
     });
+
+    private sealed record Reading(InfoText Reply, IReadOnlyList<NodeStatistic> All)
+    {
+        public Dictionary<string, long> ByName { get; } = All.ToDictionary(static one => one.Name, static one => (long)one.Value);
+    }
 }
