@@ -12,14 +12,12 @@ public sealed class CheckpointPaceTests
     [TestMethod]
     [DataRow(1, "SET k v", 1, DisplayName = "little is written")]
     [DataRow(25, "SET k v", 30, DisplayName = "much is written")]
-    [DataRow(25, "GET k", 2, DisplayName = "the writes have ended")]
+    [DataRow(25, "GET k", 4, DisplayName = "the writes have ended")]
     [DataRow(50, "SET k v", 1, DisplayName = "a start would have much to replay")]
     [DataRow(25, "MSETEX 2 a v b v EX 20", 30, DisplayName = "keys expire without one")]
     public async Task Checkpoint_BesideACommandEachSecond_ComesAfter(int largeWrites, string command, int expectedSeconds)
     {
-        await using var runner = new KeyspaceRunner(
-            new RunnerSettings(Shards: 1, PacksEagerly: true, CheckpointIntervalUnderLoad: TimeSpan.FromSeconds(30)),
-            new SortedStore(), new StringsModule());
+        await using KeyspaceRunner runner = Start();
         long before = runner.Keyspace.Statistics.Checkpoints;
         for (int i = 0; i < largeWrites; i++)
         {
@@ -36,4 +34,34 @@ public sealed class CheckpointPaceTests
 
         Assert.AreEqual(expectedSeconds, seconds);
     }
+
+    [TestMethod]
+    [DataRow(200)]
+    [DataRow(2000)]
+    public async Task Checkpoint_PausesInALoadOfNewKeys_DoesNotStart(int pauseMilliseconds)
+    {
+        await using KeyspaceRunner runner = Start();
+        long before = runner.Keyspace.Statistics.Checkpoints;
+        string value = new('x', 1200);
+
+        for (int burst = 0; burst < 6; burst++)
+        {
+            for (int i = 0; i < (burst == 0 ? 2000 : 100); i++)
+            {
+                runner.Run($"SET key:{burst}:{i} {value}");
+            }
+
+            for (int paused = 0; paused < pauseMilliseconds; paused += 100)
+            {
+                runner.Advance(100);
+                await runner.Keyspace.TickAsync();
+            }
+        }
+
+        Assert.AreEqual(before, runner.Keyspace.Statistics.Checkpoints);
+    }
+
+    private static KeyspaceRunner Start() => new(
+        new RunnerSettings(Shards: 1, PacksEagerly: true, CheckpointIntervalUnderLoad: TimeSpan.FromSeconds(30)),
+        new SortedStore(), new StringsModule());
 }

@@ -28,10 +28,7 @@ internal sealed class CheckpointRounds(
     /// <summary>So many deleted keys start a round early, since each stays in memory until then.</summary>
     private const int DeletedKeysMax = 50_000;
 
-    /// <summary>So do this many new keys, once nothing is written.</summary>
-    private const int NewKeysMaxWhenQuiet = 1_000;
-
-    /// <summary>And dirty blocks that take one in so many bytes of memory: the round then ends before writes have to wait for it.</summary>
+    /// <summary>So do dirty blocks that take one in so many bytes of memory: the round then ends before writes have to wait for it.</summary>
     private const int DirtyShare = 3;
 
     /// <summary>About what a checkpoint writes for a key that has expired, which the journal does not show.</summary>
@@ -44,12 +41,8 @@ internal sealed class CheckpointRounds(
     /// <summary>A node that has journaled so much since the last round is under load.</summary>
     private const long AheadUnderLoad = 2L * 1024 * 1024;
 
-    /// <summary>For so long nothing has been written then: a load that pauses for a moment should not pay for
-    /// it.</summary>
-    private static readonly TimeSpan QuietFor = TimeSpan.FromSeconds(1);
-
-    /// <summary>How long a round waits at least.</summary>
-    private static readonly TimeSpan GrowthInterval = TimeSpan.FromSeconds(1);
+    /// <summary>A load has ended once nothing has been written for this long. A shorter pause starts no checkpoint.</summary>
+    private static readonly TimeSpan QuietFor = TimeSpan.FromSeconds(3);
 
     /// <summary>Measuring the disk's reserve lists the store's files, so it is done at most this often, and only after a change.</summary>
     private static readonly TimeSpan ReserveInterval = TimeSpan.FromSeconds(1);
@@ -67,7 +60,6 @@ internal sealed class CheckpointRounds(
     private readonly TaskCompletionSource _storeFailed = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     private long _position;
-    private long _keys;
     private long _end;
     private long _endAt = time.GetTimestamp();
     private long _quietFlushAt;
@@ -148,11 +140,8 @@ internal sealed class CheckpointRounds(
 
         long ahead = journal.End - Volatile.Read(ref _position);
         TimeSpan elapsed = time.GetElapsedTime(Volatile.Read(ref _endedAt));
-        bool isQuiet = journal.End == _end;
-        (_end, _endAt) = isQuiet ? (_end, _endAt) : (journal.End, time.GetTimestamp());
-        long newKeys = data.Keys - Volatile.Read(ref _keys);
-        bool isTime = (elapsed >= pace.Interval && !MayWait(elapsed, ahead)) || HoldsMuchMemory ||
-            (elapsed >= GrowthInterval && isQuiet && newKeys > NewKeysMaxWhenQuiet);
+        (_end, _endAt) = journal.End == _end ? (_end, _endAt) : (journal.End, time.GetTimestamp());
+        bool isTime = (elapsed >= pace.Interval && !MayWait(elapsed, ahead)) || HoldsMuchMemory;
 
         // What is not stored takes room twice, so a tight disk does not let it pile up.
         bool isTight = journal.IsTight && journal.End != _flushedTo;
@@ -312,7 +301,6 @@ internal sealed class CheckpointRounds(
     public void Run(long? watermark, Action<Action>? atOnce = null)
     {
         journal.Room.ReleaseBallastForCheckpoint(journal.End - _flushedTo + (data.DirtyKeys * DirtyKeyBytes));
-        Volatile.Write(ref _keys, data.Keys);
         bool isStored = false;
         data.Moves.BeginCheckpoint(partition => data.ShardOf(partition).Lock);
         try
