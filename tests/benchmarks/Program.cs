@@ -19,11 +19,13 @@ using Marekvs.Benchmarks.Vectors;
 const string Usage = """
     Usage: ./dev.sh bench <benchmark> [options]
 
-      sustained throughput, CPU time and p99 latency on a million keys, compared with Valkey
-                  --rounds 3             interleaved rounds; the table shows medians
+      sustained throughput, CPU time, p99 latency and memory per key on a million keys, compared with Valkey and Garnet
+                  --only keys,pauses,... keys; pauses: bursts that are 150 ms apart; and against Valkey alone, collections:
+                                         60,000 of each type, with about 90 elements; replicated: three servers; memory
+                  --rounds 3             interleaved rounds; the tables show medians. Memory is measured once.
                   --scale 100            percentage of the standard request and key counts
-                  --data keys            or collections: 200,000 of each type, with about a hundred short elements
                   --valkey PROGRAM       path of valkey-server, if it is not on PATH
+                  --garnet PROGRAM       path of garnet-server, if it is not on PATH
       compare   short runs of many commands, compared with redis-server; leaves out most checkpoint work
                   --rounds 3             interleaved rounds; the table shows medians
                   --tests set,get,...    workloads to run

@@ -76,14 +76,14 @@ internal static class ColdRun
     public static async Task<LoadResult> MeasureAsync(
         ServerProcess server, int requests, Func<ServerProcess, Task<LoadResult>> load, bool checkpoint)
     {
-        TimeSpan before = await SustainedRun.CpuTimeWhenIdleAsync(server);
+        TimeSpan before = await Deployment.Of(server).CpuTimeWhenIdleAsync();
         LoadResult result = await load(server);
         if (checkpoint)
         {
             await LoadGenerator.SendAsync(server, ["SAVE"]);
         }
 
-        TimeSpan used = await SustainedRun.CpuTimeWhenIdleAsync(server) - before;
+        TimeSpan used = await Deployment.Of(server).CpuTimeWhenIdleAsync() - before;
         return result with { ServerMicroseconds = used.TotalMicroseconds / requests };
     }
 }

@@ -117,7 +117,9 @@ internal static class LoadGenerator
         ServerProcess server, IReadOnlyList<string> test, int pipeline, int requests, int range) =>
         RunAsync(server.EndPoint, () => server.ProcessorTime, test, pipeline, requests, range);
 
-    public static async Task SendAsync(ServerProcess server, IReadOnlyList<string> command)
+    public static Task SendAsync(ServerProcess server, IReadOnlyList<string> command) => SendAsync(server.EndPoint, command);
+
+    public static async Task SendAsync(IPEndPoint server, IReadOnlyList<string> command)
     {
         using Process process = Process.Start(
             new ProcessStartInfo("redis-cli", ["-e", "-p", Text(server.Port), .. command]) { RedirectStandardOutput = true })!;

@@ -60,7 +60,7 @@ internal sealed class SearchRun(Definitions definitions, int documents, int mega
             Definitions.CreateIndex(client, withText: false);
             definitions.Write(client, 0, Tenth);
             await (server == node ? WaitForIndexAsync(client, "definitions", Tenth) : Task.CompletedTask);
-            await SustainedRun.CpuTimeWhenIdleAsync(server);
+            await Deployment.Of(server).CpuTimeWhenIdleAsync();
         }
 
         var table = new SustainedTable(kvrocks.Name);
@@ -100,7 +100,7 @@ internal sealed class SearchRun(Definitions definitions, int documents, int mega
             await WaitForIndexAsync(client, "definitions", to);
             double rate = (to - from) / Time.GetElapsedTime(start).TotalSeconds;
             client.Call("SAVE");
-            await SustainedRun.CpuTimeWhenIdleAsync(node);
+            await Deployment.Of(node).CpuTimeWhenIdleAsync();
             double[] times = Array.ConvertAll(Definitions.Queries, query => MedianMilliseconds(node, query.Text, to));
             Console.WriteLine($"| {to:N0} | {rate:N0} | {node.PeakBytes >> 20} | {string.Join(" | ", times.Select(static time => $"{time:F2}"))} |");
             return times;

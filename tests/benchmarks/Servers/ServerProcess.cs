@@ -102,7 +102,7 @@ internal sealed partial class ServerProcess : IDisposable
             program,
             [
                 "--port", port.ToString(CultureInfo.InvariantCulture), "--bind", "127.0.0.1", "--checkpointdir", directory.FullName,
-                "--aof", "--aof-commit-freq", "1000", "--device-type", "RandomAccess", "--recover",
+                "--aof", "--aof-commit-freq", "1000", "--device-type", "RandomAccess", "--memory", "4g", "--recover",
             ]);
         return new ServerProcess(name, start, directory, line => IsReady(line) ? port : null).WhenReadyAsync();
     }

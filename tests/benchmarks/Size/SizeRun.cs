@@ -36,6 +36,27 @@ internal static class SizeRun
         table.Print(Console.Out);
     }
 
+    /// <summary>The memory of a new server.</summary>
+    public static async Task<long> InitialBytesAsync(ServerProcess server, SizeShape shape)
+    {
+        await CountAsync(server, shape);
+
+        // Garbage from the start would be freed during the run, and hide some of the growth.
+        Deployment.Ask(server.EndPoint, "MEMORY", "PURGE");
+        return server.AnonymousBytes;
+    }
+
+    /// <summary>Waits until the server has done next to nothing for four seconds, but not for ever.</summary>
+    public static async Task RestAsync(ServerProcess server)
+    {
+        for (int steps = 0, idle = 0; idle < 8 && steps < 60; steps++)
+        {
+            TimeSpan before = server.ProcessorTime;
+            await Task.Delay(Step, Time);
+            idle = server.ProcessorTime - before < Step / 10 ? idle + 1 : 0;
+        }
+    }
+
     private static IEnumerable<Task<ServerProcess>> StartEach(SizeOptions options)
     {
         yield return ServerProcess.StartRedisAsync("redis");
@@ -55,14 +76,7 @@ internal static class SizeRun
     /// <returns>The figures of <see cref="SizeTable.Columns"/>; null when the server does not know the shape.</returns>
     private static async Task<double[]?> MeasureAsync(ServerProcess server, SizeShape shape, SizeLoad load, int count)
     {
-        await CountAsync(server, shape);
-        using (RespClient client = RespClient.Connect(server.EndPoint))
-        {
-            // Garbage from the start would be freed during the run, and hide some of the growth.
-            client.Call("MEMORY", "PURGE");
-        }
-
-        (long bytes, TimeSpan used, long start) = (server.AnonymousBytes, server.ProcessorTime, Time.GetTimestamp());
+        (long bytes, TimeSpan used, long start) = (await InitialBytesAsync(server, shape), server.ProcessorTime, Time.GetTimestamp());
         Task<bool> fill = Task.Factory.StartNew(
             () => load.TryFill(server), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
         List<double> waits = Probe(server, fill);
@@ -101,17 +115,6 @@ internal static class SizeRun
 
         waits.Sort();
         return waits;
-    }
-
-    /// <summary>Waits until the server has done next to nothing for four seconds, but not for ever.</summary>
-    private static async Task RestAsync(ServerProcess server)
-    {
-        for (int steps = 0, idle = 0; idle < 8 && steps < 60; steps++)
-        {
-            TimeSpan before = server.ProcessorTime;
-            await Task.Delay(Step, Time);
-            idle = server.ProcessorTime - before < Step / 10 ? idle + 1 : 0;
-        }
     }
 
     /// <summary>How many the server has, once it has loaded its data.</summary>

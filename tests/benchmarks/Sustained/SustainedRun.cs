@@ -1,101 +1,61 @@
 using System.ComponentModel;
 using System.Diagnostics;
-using Marekvs.Benchmarks.Compare;
 using Marekvs.Benchmarks.Servers;
 using Marekvs.Testing;
+using Marekvs.Testing.Processes;
 
 namespace Marekvs.Benchmarks.Sustained;
 
-/// <summary>Compares a node with Valkey on a million keys. CPU time includes the background work that a workload causes.</summary>
+/// <summary>Compares Marekvs with Valkey and Garnet on data that fits into memory, and prints Markdown tables.</summary>
 internal static class SustainedRun
 {
     /// <summary>Keeps the largest key range within redis-benchmark's 32-bit limit.</summary>
     private const int MaxScale = 2_000;
 
-    private const int MaxIdleSamples = 150;
-
-    private static readonly TimeSpan SampleInterval = TimeSpan.FromMilliseconds(400);
-    private static readonly TimeSpan IdleCpuPerSample = TimeSpan.FromMilliseconds(30);
+    private const string AllParts = "keys,pauses,collections,replicated,memory";
 
     public static async Task RunAsync(Options options)
     {
         (int rounds, int scale) = (options.Number("rounds", 3), options.Number("scale", 100));
-        string program = options.Text("valkey", "valkey-server");
-        IReadOnlyList<SustainedWorkload> workloads = options.Text("data", "keys") switch
-        {
-            "keys" => SustainedWorkload.All,
-            "collections" => SustainedWorkload.OfCollections,
-            string other => throw new OptionException($"--data is {other}; write keys or collections"),
-        };
+        (string valkey, string garnet) = (options.Text("valkey", "valkey-server"), options.Text("garnet", "garnet-server"));
+        IReadOnlyList<string> parts = options.Words("only", AllParts);
         options.RejectUnknown();
+        if (parts.Except(AllParts.Split(',')).FirstOrDefault() is { } unknown)
+        {
+            throw new OptionException($"--only holds {unknown}; known are {AllParts}");
+        }
+
         if (scale > MaxScale)
         {
             throw new OptionException($"--scale is {scale}; the maximum is {MaxScale} percent");
         }
 
-        string valkeyVersion = await ReadVersionAsync(program, "put valkey-server on PATH or pass --valkey PROGRAM");
-        string clientVersion = await ReadVersionAsync("redis-benchmark", "install it and put it on PATH");
+        Console.WriteLine(await ReadVersionAsync(valkey, "put valkey-server on PATH or pass --valkey PROGRAM"));
+        bool usesGarnet = parts.Contains("keys") || parts.Contains("pauses");
+        if (usesGarnet)
+        {
+            Console.WriteLine(await ReadVersionAsync(garnet, "run 'dotnet tool install -g garnet-server' or pass --garnet PROGRAM"));
+        }
+
+        Console.WriteLine(await ReadVersionAsync("redis-benchmark", "install it and put it on PATH"));
         await ReadVersionAsync("redis-cli", "install it and put it on PATH");
-        using ServerProcess valkey = await ServerProcess.StartRedisAsync("Valkey", program);
-        using ServerProcess node = await ServerProcess.StartNodeAsync("Marekvs");
-        var table = new SustainedTable(valkey.Name);
-        for (int round = 1; round <= rounds; round++)
+        Console.WriteLine($"cores: {Environment.ProcessorCount}, rounds: {rounds}, scale: {scale}%");
+
+        var comparison = new SustainedComparison(rounds, scale);
+        if (usesGarnet || parts.Contains("collections"))
         {
-            foreach (SustainedWorkload workload in workloads.Select(full => full.Scale(scale)))
-            {
-                LoadResult ofNode = await MeasureAsync(node, workload, checkpoint: true);
-                LoadResult ofValkey = await MeasureAsync(valkey, workload, checkpoint: false);
-                table.Add(workload.Name, ofNode, ofValkey);
-                Console.Error.WriteLine(
-                    $"round {round}, {workload.Name}: Marekvs {ofNode.RequestsPerSecond:N0}/s, Valkey {ofValkey.RequestsPerSecond:N0}/s");
-            }
+            await CompareSingleServersAsync(comparison, parts, valkey, usesGarnet ? garnet : null);
         }
 
-        Console.WriteLine($"{valkeyVersion}\n{clientVersion}\ncores: {Environment.ProcessorCount}, rounds: {rounds}, scale: {scale}%\n");
-        table.Print(Console.Out);
-    }
-
-    private static async Task<LoadResult> MeasureAsync(ServerProcess server, SustainedWorkload workload, bool checkpoint)
-    {
-        if (!workload.UsesPreviousData)
+        if (parts.Contains("replicated"))
         {
-            await LoadGenerator.SendAsync(server, ["FLUSHALL"]);
+            await CompareReplicatedAsync(comparison, valkey);
         }
 
-        TimeSpan before = await CpuTimeWhenIdleAsync(server);
-        LoadResult result = await LoadGenerator.RunAsync(
-            server, workload.Command.Split(' '), workload.Pipeline, workload.Requests, workload.Range);
-        await Task.Delay(workload.Ttl, TimeProvider.System);
-        if (checkpoint)
+        if (parts.Contains("memory"))
         {
-            await LoadGenerator.SendAsync(server, ["SAVE"]);
+            await KeyMemory.RunAsync(valkey, scale);
         }
-
-        TimeSpan used = await CpuTimeWhenIdleAsync(server) - before;
-        return result with { ServerMicroseconds = used.TotalMicroseconds / workload.Requests };
-    }
-
-    public static async Task<TimeSpan> CpuTimeWhenIdleAsync(ServerProcess server)
-    {
-        for (int sample = 0; sample < MaxIdleSamples; sample++)
-        {
-            TimeSpan before = server.ProcessorTime;
-            await Task.Delay(SampleInterval, TimeProvider.System);
-            if (server.ProcessorTime - before <= IdleCpuPerSample && !IsRewritingAof(server))
-            {
-                return server.ProcessorTime;
-            }
-        }
-
-        Console.Error.WriteLine($"warning: {server.Name} did not become idle, so its CPU time is inexact");
-        return server.ProcessorTime;
-    }
-
-    /// <summary>Valkey rewrites in a child process, whose CPU time is visible only after it exits.</summary>
-    private static bool IsRewritingAof(ServerProcess server)
-    {
-        using RespClient client = RespClient.Connect(server.EndPoint);
-        return client.Call("INFO", "persistence").Text.Contains("aof_rewrite_in_progress:1", StringComparison.Ordinal);
     }
 
     public static async Task<string> ReadVersionAsync(string program, string remedy)
@@ -109,5 +69,49 @@ internal static class SustainedRun
         {
             throw new OptionException($"cannot run '{program}': {remedy}");
         }
+    }
+
+    private static async Task CompareSingleServersAsync(
+        SustainedComparison comparison, IReadOnlyList<string> parts, string valkeyProgram, string? garnetProgram)
+    {
+        using ServerProcess valkey = await ServerProcess.StartRedisAsync("Valkey", valkeyProgram);
+        using ServerProcess? garnet = garnetProgram is null ? null : await ServerProcess.StartGarnetAsync("Garnet", garnetProgram);
+        using ServerProcess node = await ServerProcess.StartNodeAsync("Marekvs");
+        if (parts.Contains("keys"))
+        {
+            await comparison.RunAsync("Sustained load", SustainedWorkload.OfKeys, Deployment.Of(node), Deployment.Of(valkey), Deployment.Of(garnet!));
+        }
+
+        if (parts.Contains("pauses"))
+        {
+            await comparison.RunAsync("Load with pauses", SustainedWorkload.WithPauses, Deployment.Of(node), Deployment.Of(valkey), Deployment.Of(garnet!));
+        }
+
+        if (parts.Contains("collections"))
+        {
+            await comparison.RunAsync("Many small collections", SustainedWorkload.OfCollections, Deployment.Of(node), Deployment.Of(valkey));
+        }
+    }
+
+    /// <summary>Three fully replicated nodes against a primary with two replicas. Clients write to one server of each.</summary>
+    private static async Task CompareReplicatedAsync(SustainedComparison comparison, string valkeyProgram)
+    {
+        using ServerProcess primary = await ServerProcess.StartRedisAsync("Valkey", valkeyProgram, ["--repl-diskless-sync-delay", "0"]);
+        string[] follow = ["--replicaof", "127.0.0.1", $"{primary.Port}"];
+        using ServerProcess first = await ServerProcess.StartRedisAsync("Valkey", valkeyProgram, follow);
+        using ServerProcess second = await ServerProcess.StartRedisAsync("Valkey", valkeyProgram, follow);
+        var valkey = Deployment.Of(primary, first, second);
+        await Eventually.HoldsAsync("Valkey's replicas are connected", () => valkey.Members.Skip(1).All(
+            static replica => Deployment.Ask(replica, "INFO", "replication").Text.Contains("master_link_status:up", StringComparison.Ordinal)));
+
+        using ProcessCluster cluster = await ProcessCluster.StartAsync(count: 3, showsLogs: false);
+        var marekvs = new Deployment(
+            "Marekvs",
+            [.. cluster.Nodes.Select(static node => node.Resp)],
+            () => cluster.Nodes.Aggregate(TimeSpan.Zero, static (sum, node) => sum + node.ProcessorTime));
+
+        // Otherwise the JIT compilers of three processes would outweigh the requests.
+        await comparison.MeasureAsync(marekvs, SustainedWorkload.Replicated with { Name = "warm-up" }, checkpoint: true);
+        await comparison.RunAsync("Three replicas", [SustainedWorkload.Replicated], marekvs, valkey);
     }
 }

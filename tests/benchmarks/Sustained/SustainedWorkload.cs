@@ -9,12 +9,13 @@ internal sealed record SustainedWorkload(string Name, int Requests, int Range, s
 {
     private const int Keys = 1_000_000;
     private const int Queues = 100;
-    private const int Collections = 200_000;
+    private const int Collections = 60_000;
+    private const int CollectionRequests = 5 * Collections;
 
     private static readonly string Value = new('v', 100);
 
     /// <summary>The workloads in the order in which they must run.</summary>
-    public static IReadOnlyList<SustainedWorkload> All { get; } =
+    public static IReadOnlyList<SustainedWorkload> OfKeys { get; } =
     [
         new("SET, from empty", 2_000_000, Keys, $"SET k:__rand_int__ {Value}"),
         new("SET, overwrite", 1_500_000, Keys, $"SET k:__rand_int__ {Value}") { UsesPreviousData = true },
@@ -29,17 +30,26 @@ internal sealed record SustainedWorkload(string Name, int Requests, int Range, s
         new("LPOP", 900_000, Queues, "LPOP q:__rand_int__") { UsesPreviousData = true },
     ];
 
-    /// <summary>Single writes to many collections of about a hundred short elements. A fill adds 60 to a random key.</summary>
+    /// <summary>Bursts of 50,000 requests.</summary>
+    public static IReadOnlyList<SustainedWorkload> WithPauses { get; } =
+    [
+        new("SET, from empty", 1_000_000, Keys, $"SET k:__rand_int__ {Value}") { Bursts = 20 },
+        new("SET, mostly overwrites", 1_000_000, Keys, $"SET k:__rand_int__ {Value}") { Bursts = 20, UsesPreviousData = true },
+    ];
+
+    public static SustainedWorkload Replicated { get; } = new("SET, from empty", 1_000_000, Keys, $"SET k:__rand_int__ {Value}");
+
+    /// <summary>Single writes to many collections of about 90 short elements. A fill adds 60 to a random key.</summary>
     public static IReadOnlyList<SustainedWorkload> OfCollections { get; } =
     [
         Fill("ZADD", "z", "__rand_int__ m:__rand_int__"),
-        new("ZADD", 1_000_000, Collections, "ZADD z:__rand_int__ __rand_int__ m:__rand_int__") { UsesPreviousData = true },
-        new("ZRANGE of 10", 1_000_000, Collections, "ZRANGE z:__rand_int__ 0 9") { UsesPreviousData = true },
+        new("ZADD", CollectionRequests, Collections, "ZADD z:__rand_int__ __rand_int__ m:__rand_int__") { UsesPreviousData = true },
+        new("ZRANGE of 10", CollectionRequests, Collections, "ZRANGE z:__rand_int__ 0 9") { UsesPreviousData = true },
         Fill("HSET", "h", "f:__rand_int__ __rand_int__"),
-        new("HSET", 1_000_000, Collections, "HSET h:__rand_int__ f:__rand_int__ __rand_int__") { UsesPreviousData = true },
+        new("HSET", CollectionRequests, Collections, "HSET h:__rand_int__ f:__rand_int__ __rand_int__") { UsesPreviousData = true },
         Fill("RPUSH", "l", "__rand_int__"),
-        new("RPUSH", 1_000_000, Collections, "RPUSH l:__rand_int__ __rand_int__") { UsesPreviousData = true },
-        new("LPOP", 1_000_000, Collections, "LPOP l:__rand_int__") { UsesPreviousData = true },
+        new("RPUSH", CollectionRequests, Collections, "RPUSH l:__rand_int__ __rand_int__") { UsesPreviousData = true },
+        new("LPOP", CollectionRequests, Collections, "LPOP l:__rand_int__") { UsesPreviousData = true },
     ];
 
     /// <summary>Whether it runs on the previous workload's data instead of an empty database.</summary>
@@ -47,11 +57,14 @@ internal sealed record SustainedWorkload(string Name, int Requests, int Range, s
 
     public int Pipeline { get; private init; } = 16;
 
+    /// <summary>The number of equal parts in which the requests are sent, with pauses between them.</summary>
+    public int Bursts { get; private init; } = 1;
+
     /// <summary>The time to wait after the run, so that expiry counts toward its CPU time.</summary>
     public TimeSpan Ttl { get; private init; }
 
     public SustainedWorkload Scale(int percent) => this with { Requests = Requests / 100 * percent, Range = Range / 100 * percent };
 
     private static SustainedWorkload Fill(string command, string prefix, string element) =>
-        new($"{command} of 60", 300_000, Collections, $"{command} {prefix}:__rand_int__ {string.Join(' ', Enumerable.Repeat(element, 60))}");
+        new($"{command} of 60", Collections * 3 / 2, Collections, $"{command} {prefix}:__rand_int__ {string.Join(' ', Enumerable.Repeat(element, 60))}");
 }
