@@ -76,15 +76,20 @@ internal sealed class RangeCompactor(Database db, CompactionControl control, int
     private static byte[] Before(byte[] key) =>
         key[^1] == 0 ? key[..^1] : [.. key[..^1], (byte)(key[^1] - 1), .. Enumerable.Repeat(byte.MaxValue, 16)];
 
-    private void ChangeThreads(Func<(int Automatic, int Manual), (int, int)> change)
+    private void ChangeThreads(Func<(int Automatic, int Manual), (int Automatic, int Manual)> change)
     {
         lock (_threadsLock)
         {
             // Setting an option writes a file.
             if (change(_threads) is var threads && threads != _threads)
             {
+                if (RocksDbSettings.Subcompactions(threads.Automatic) is var subcompactions && subcompactions != RocksDbSettings.Subcompactions(_threads.Automatic))
+                {
+                    db.SetDatabaseOption("max_subcompactions", subcompactions);
+                }
+
                 _threads = threads;
-                db.SetDatabaseOption(ThreadsOption, _threads.Automatic + _threads.Manual);
+                db.SetDatabaseOption(ThreadsOption, RocksDbSettings.Compactions(_threads.Automatic) + _threads.Manual);
             }
         }
     }

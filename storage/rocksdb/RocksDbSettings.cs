@@ -20,6 +20,12 @@ internal static class RocksDbSettings
 
     private const string Auto = "auto";
 
+    private const int CompactionThreadsMax = 64;
+    private const int CoresPerCompactionThread = 4;
+
+    /// <summary>Automatic compaction threads take at most one in this many bytes of the block cache.</summary>
+    private const int CacheShareOfThreads = 4;
+
     private const long OpeningBufferBytesMax = 8 * 1024 * 1024;
     private const int BloomBitsPerKey = 10;
     private const long FileBytesMin = 8 * 1024 * 1024;
@@ -63,7 +69,7 @@ internal static class RocksDbSettings
             Form = SizeOrAuto,
         },
         new("compression", SettingKind.Text, "lz4", "How blocks on disk are compressed: none, lz4 or zstd."),
-        new("compactionThreads", SettingKind.Number, "1", "Background compaction threads, at least 1."),
+        new("compactionThreads", SettingKind.Number, "0", "Background compaction threads; 0: one for every four cores, with memory from the block cache."),
     ];
 
     /// <summary>The value of a size setting, or null for <c>auto</c>.</summary>
@@ -84,7 +90,19 @@ internal static class RocksDbSettings
         return (int)Math.Clamp(cacheBytes / CacheBytesPerOpenFile, share, share + OpenFiles.ExtraShareOfStore(processFilesMax));
     }
 
-    public static int CompactionThreads(ProviderSettings settings) => (int)Math.Clamp(settings.Number("compactionThreads"), 1, 64);
+    /// <summary>Null for <see cref="AutoCompactionThreads"/>.</summary>
+    public static int? CompactionThreads(ProviderSettings settings) =>
+        settings.Number("compactionThreads") is > 0 and var given ? (int)Math.Min(given, CompactionThreadsMax) : null;
+
+    /// <summary>The threads beyond the first take their memory from the block cache, so that the budget does not depend on the cores.</summary>
+    public static int AutoCompactionThreads(int cores, long cacheBytes) => (int)Math.Clamp(
+        Math.Min(cores / CoresPerCompactionThread, 1 + (cacheBytes / CacheShareOfThreads / Limits.CompactionThreadBytes)), 1, CompactionThreadsMax);
+
+    /// <summary>The threads that share a compaction of level 0, of which only one runs at a time. The other threads compact lower levels.</summary>
+    public static int Subcompactions(int threads) => (threads + 1) / 2;
+
+    /// <summary>The compactions that may run at once.</summary>
+    public static int Compactions(int threads) => threads - Subcompactions(threads) + 1;
 
     public static string Build(ProviderSettings settings) => Join(
         "create_if_missing=true",
@@ -94,7 +112,8 @@ internal static class RocksDbSettings
         $"target_file_size_base={FileBytes(Size(settings, "writeBuffer") ?? BufferBytes)}",
         "target_file_size_is_upper_bound=true",
         $"max_write_buffer_number={WriteBuffersMax}",
-        $"max_background_compactions={CompactionThreads(settings)}",
+        $"max_background_compactions={Compactions(CompactionThreads(settings) ?? 1)}",
+        $"max_subcompactions={Subcompactions(CompactionThreads(settings) ?? 1)}",
         "max_background_flushes=1",
         $"level0_file_num_compaction_trigger={NewFilesMerged}",
         $"max_compaction_bytes={CompactionBytesMax}",

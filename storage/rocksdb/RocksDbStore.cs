@@ -10,7 +10,7 @@ namespace Marekvs.Storage.RocksDb;
 /// One column family without a write-ahead log: a batch lies in memory until a flush writes it to a file. Flushes
 /// happen in commit order and a batch never spans two of them, so what a crash leaves is always a whole prefix of the
 /// batches; the watermark is a row of each batch, so it always fits what is there. A large batch
-/// becomes a file at once, after all before it have.
+/// becomes files at once, after all before it have.
 /// </summary>
 internal sealed class RocksDbStore : IStore
 {
@@ -36,7 +36,7 @@ internal sealed class RocksDbStore : IStore
     private readonly SortedFiles _files;
     private readonly long? _givenCacheBytes;
     private readonly long? _givenBufferBytes;
-    private readonly int _givenThreads;
+    private readonly int? _givenThreads;
     private readonly long _processFilesMax = OpenFiles.Max;
     private int _openFilesMax;
     private long _bufferBytes;
@@ -71,7 +71,7 @@ internal sealed class RocksDbStore : IStore
                 _durable = _watermark;
                 _files = new SortedFiles(_db, _path);
                 _control = new CompactionControl(_db, _path) { BufferBytes = _wantedBufferBytes };
-                _compactor = new RangeCompactor(_db, _control, _givenThreads);
+                _compactor = new RangeCompactor(_db, _control, _givenThreads ?? 1);
                 _reclaimer = new SpaceReclaimer(_db, _control, _compactor);
                 _reads = new ReadCompaction(_db, _control);
             }
@@ -207,7 +207,7 @@ internal sealed class RocksDbStore : IStore
         {
             _compactor.DropFiles(largeRanges, () => WriteToBuffer(batch));
         }
-        else if (!batch.IsSorted || batch.ByteCount < _bufferBytes / 2 || !TryWriteFile(batch))
+        else if (!batch.Parts.All(static part => part.IsSorted) || batch.ByteCount < _bufferBytes / 2 || !TryWriteFile(batch))
         {
             // Smaller files would be merged with the large ones more often than those of full buffers are.
             WriteToBuffer(batch);
@@ -273,19 +273,20 @@ internal sealed class RocksDbStore : IStore
         long choose(long? given, long offered) => given is long bytes && (bytes < offered || !offer.IsLimit) ? bytes : offered;
         long cache = choose(_givenCacheBytes, offer.CacheBytes);
         long buffer = choose(_givenBufferBytes, offer.WriteBufferBytes / RocksDbSettings.WriteBuffersMax);
-        long additionalThreads = Math.Clamp((offer.ThreadBytesMax ?? long.MaxValue) / Limits.CompactionThreadBytes, 0, _givenThreads - 1);
+        long givenAdditional = Math.Clamp((offer.ThreadBytesMax ?? long.MaxValue) / Limits.CompactionThreadBytes, 0, (_givenThreads ?? 1) - 1);
+        int autoAdditional = _givenThreads is null ? RocksDbSettings.AutoCompactionThreads(Environment.ProcessorCount, cache) - 1 : 0;
         Volatile.Write(ref _wantedBufferBytes, buffer);
         lock (_closing)
         {
             if (!_isDisposed)
             {
-                _db.Cache.Resize(cache);
-                _compactor.SetThreads(1 + (int)additionalThreads);
+                _db.Cache.Resize(cache - ((long)autoAdditional * Limits.CompactionThreadBytes));
+                _compactor.SetThreads(1 + (int)givenAdditional + autoAdditional);
                 RaiseOpenFiles(RocksDbSettings.OpenFilesMax(cache, _processFilesMax));
             }
         }
 
-        return new StoreMemory(cache, buffer * RocksDbSettings.WriteBuffersMax) { ThreadBytes = additionalThreads * Limits.CompactionThreadBytes };
+        return new StoreMemory(cache, buffer * RocksDbSettings.WriteBuffersMax) { ThreadBytes = givenAdditional * Limits.CompactionThreadBytes };
     }
 
     public void ClearCache()
@@ -388,13 +389,7 @@ internal sealed class RocksDbStore : IStore
         try
         {
             _db.Flush();
-            if (!_files.TryWrite(batch))
-            {
-                return false;
-            }
-
-            _files.TakeIn();
-            return true;
+            return _files.TryIngest(batch);
         }
         catch (RocksDbException e)
         {

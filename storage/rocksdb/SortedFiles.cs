@@ -5,8 +5,8 @@ using Marekvs.Storage.RocksDb.Native;
 namespace Marekvs.Storage.RocksDb;
 
 /// <summary>
-/// Writes a large sorted batch as a file that RocksDB takes in whole. Through its write buffer each row would be put into
-/// a skip list first, and read from there again, which costs more than all the rest.
+/// Writes the sorted parts of a large batch as files that RocksDB takes in whole. Through its write buffer each row would be
+/// put into a skip list first, and read from there again, which costs more than all the rest.
 /// </summary>
 internal sealed class SortedFiles
 {
@@ -21,19 +21,18 @@ internal sealed class SortedFiles
     private const int PartsMax = 4;
     private const int PartBytesMin = 256 * 1024;
 
+    private const string FilePrefix = "incoming";
+
     private readonly Database _db;
-    private readonly string _file;
-    private readonly string[] _parts;
+    private readonly string _directory;
     private readonly int[] _plainLoads = new int[byte.MaxValue + 1];
-    private (byte[] First, byte[] Last, long Bytes) _written = ([], [], 0);
 
     public SortedFiles(Database db, string directory)
     {
-        (_db, _file) = (db, Path.Combine(directory, "incoming"));
-        _parts = [_file, _file + "-rest", .. Enumerable.Range(2, PartsMax - 2).Select(part => $"{_file}-{part}")];
+        (_db, _directory) = (db, directory);
 
         // A crash may have left them, and as second names of files in use.
-        TryRemove();
+        TryRemove(Directory.GetFiles(directory, FilePrefix + "*"));
     }
 
     /// <summary>Files that have not been merged with others.</summary>
@@ -42,43 +41,35 @@ internal sealed class SortedFiles
     /// <summary>Whether compaction lags.</summary>
     public bool AreTooMany => NewFiles >= NewFilesMax;
 
-    /// <summary>Writes the file.</summary>
+    /// <summary>Writes a file for each part of a batch, in parallel, and ingests them together. Later files override earlier ones.</summary>
     /// <returns>False when the batch has to go the usual way, which also tells what is wrong with the disk.</returns>
-    public bool TryWrite(WriteBatch batch)
+    /// <exception cref="RocksDbException">The files were not ingested.</exception>
+    public bool TryIngest(WriteBatch batch)
     {
-        if (!TryRemove())
+        IReadOnlyList<WriteBatch> parts = batch.Parts;
+        string[] paths = PathsOf(parts.Count);
+        if (!TryRemove(paths))
         {
             return false;
         }
 
-        using SortedFileWriter writer = SpansTables(batch) ? _db.CreateLevelZeroWriter() : _db.CreateFileWriter(compresses: true);
         try
         {
-            writer.Open(_file);
-            (byte[] first, byte[] last) = Write(writer, batch);
-            writer.Finish();
-            _written = (first, last, writer.FileBytes);
+            WrittenFile? write(int part) => TryWrite(paths[part], parts[part], part == parts.Count - 1 ? batch.Watermark : null);
+            WrittenFile?[] files = parts.Count == 1 ? [write(0)]
+                : Task.WhenAll(Enumerable.Range(0, parts.Count).Select(part => Task.Run(() => write(part)))).GetAwaiter().GetResult();
+            if (files.Contains(null))
+            {
+                return false;
+            }
+
+            Array.ForEach(files, file => KeepWideFileInLevelZero(file!));
+            _db.Ingest(paths);
             return true;
-        }
-        catch (RocksDbException)
-        {
-            TryRemove();
-            return false;
-        }
-    }
-
-    /// <summary>Makes the file a part of the store, for good.</summary>
-    /// <exception cref="RocksDbException">It is not.</exception>
-    public void TakeIn()
-    {
-        try
-        {
-            KeepWideFileInLevelZero();
-            _db.Ingest([_file]);
         }
         finally
         {
-            TryRemove();
+            TryRemove(paths);
         }
     }
 
@@ -87,9 +78,10 @@ internal sealed class SortedFiles
     /// <exception cref="RocksDbException">It is not.</exception>
     public void Load(WriteBatch batch)
     {
-        if (!TryRemove())
+        string[] paths = PathsOf(PartsMax);
+        if (!TryRemove(paths))
         {
-            throw new RocksDbException($"{_file} cannot be removed");
+            throw new RocksDbException($"{paths[0]} cannot be removed");
         }
 
         try
@@ -98,52 +90,86 @@ internal sealed class SortedFiles
             int parts = 0;
             for (bool hasMore = rows.MoveNext(); hasMore; parts++)
             {
-                hasMore = WritePart(_parts[parts], ref rows, bytesMin: parts == 0 ? 0 : parts < PartsMax - 1 ? PartBytesMin : long.MaxValue);
+                hasMore = WritePart(paths[parts], ref rows, bytesMin: parts == 0 ? 0 : parts < PartsMax - 1 ? PartBytesMin : long.MaxValue);
             }
 
             if (parts > 0)
             {
-                _db.Ingest(_parts[..parts]);
+                _db.Ingest(paths[..parts]);
             }
         }
         finally
         {
-            TryRemove();
+            TryRemove(paths);
         }
     }
 
-    private static byte TableOf(in BatchRow row) => row.Key.IsEmpty ? (byte)0 : row.Key[0];
+    private static byte TableOf(ReadOnlySpan<byte> key) => key.IsEmpty ? (byte)0 : key[0];
 
-    /// <summary>Such a file overlaps others, so it cannot move to a lower level as it is.</summary>
-    private static bool SpansTables(WriteBatch batch)
+    private static bool TryRemove(string[] paths)
     {
-        byte? first = null;
-        foreach (BatchRow row in batch)
+        try
         {
-            if (TableOf(row) != (first ??= TableOf(row)))
-            {
-                return true;
-            }
+            Array.ForEach(paths, File.Delete);
+            return true;
         }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return false;
+        }
+    }
 
-        return false;
+    private string[] PathsOf(int count) => [.. Enumerable.Range(0, count).Select(part => Path.Combine(_directory, $"{FilePrefix}-{part}"))];
+
+    /// <returns>Null if it has failed.</returns>
+    /// <remarks>Within one file a removed range does not cover the rows beside it, as a sorted batch wants it.</remarks>
+    private WrittenFile? TryWrite(string path, WriteBatch batch, ulong? watermark)
+    {
+        WriteBatch.RowEnumerator rows = batch.GetEnumerator();
+        ReadOnlySpan<byte> first = rows.MoveNext() ? rows.Current.Key : default;
+
+        // A file with several tables overlaps others, so it cannot move to a lower level as it is.
+        using SortedFileWriter writer = TableOf(first) != TableOf(batch.LastKey) ? _db.CreateLevelZeroWriter() : _db.CreateFileWriter(compresses: true);
+        Span<byte> buffer = stackalloc byte[RowKey.StackBytes];
+        try
+        {
+            writer.Open(path);
+            if (watermark is not null)
+            {
+                BinaryPrimitives.WriteUInt64LittleEndian(buffer, watermark.Value);
+                writer.Write(BatchOperation.Put, RowKey.Watermark, buffer[..sizeof(ulong)]);
+            }
+
+            foreach (BatchRow row in batch)
+            {
+                ReadOnlySpan<byte> value = row.Operation == BatchOperation.DeleteRange ? RowKey.ToArray(row.Value) : row.Value;
+                writer.Write(row.Operation, new RowKey(row.Key, buffer).Bytes, value);
+            }
+
+            writer.Finish();
+            return new WrittenFile(watermark is null ? RowKey.ToArray(first) : RowKey.Watermark.ToArray(), RowKey.ToArray(batch.LastKey), writer.FileBytes);
+        }
+        catch (RocksDbException)
+        {
+            return null;
+        }
     }
 
     /// <returns>Whether rows are left.</returns>
     private bool WritePart(string file, scoped ref WriteBatch.RowEnumerator rows, long bytesMin)
     {
-        byte table = TableOf(rows.Current);
+        byte table = TableOf(rows.Current.Key);
         ref int plainLoads = ref _plainLoads[table];
         bool compresses = plainLoads-- <= 0;
         Span<byte> buffer = stackalloc byte[RowKey.StackBytes];
         using SortedFileWriter writer = _db.CreateFileWriter(compresses);
         writer.Open(file);
         (bool hasMore, long bytes) = (true, 0);
-        for (; hasMore && (TableOf(rows.Current) == table || bytes < bytesMin); hasMore = rows.MoveNext())
+        for (; hasMore && (TableOf(rows.Current.Key) == table || bytes < bytesMin); hasMore = rows.MoveNext())
         {
             BatchRow row = rows.Current;
             writer.Write(row.Operation, new RowKey(row.Key, buffer).Bytes, row.Value);
-            table = TableOf(row);
+            table = TableOf(row.Key);
             bytes += row.Key.Length + row.Value.Length;
         }
 
@@ -155,9 +181,9 @@ internal sealed class SortedFiles
 
     /// <summary>RocksDB puts a file into the lowest level where it overlaps nothing, and later compacts it in one step with all that it
     /// overlaps below. That can be the whole store. From level 0 it is split on its way down, and an unchanged row keeps it there.</summary>
-    private void KeepWideFileInLevelZero()
+    private void KeepWideFileInLevelZero(WrittenFile file)
     {
-        (byte[] first, byte[] last, long bytes) = _written;
+        (byte[] first, byte[] last, long bytes) = file;
         try
         {
             if (_db.SizeOf(first, last) <= bytes || OverlapsUpperLevels(first, last))
@@ -190,41 +216,6 @@ internal sealed class SortedFiles
         return Enumerable.Range(0, files.Count).Any(file => files.LevelOf(file) <= baseLevel && files.Overlaps(file, first, last));
     }
 
-    /// <returns>The stored keys of the first and the last row.</returns>
-    /// <remarks>Within one file a removed range does not cover the rows beside it, as a sorted batch wants it.</remarks>
-    private static (byte[] First, byte[] Last) Write(SortedFileWriter writer, WriteBatch batch)
-    {
-        Span<byte> buffer = stackalloc byte[RowKey.StackBytes];
-        byte[]? first = null;
-        scoped ReadOnlySpan<byte> last = [];
-        if (batch.Watermark is { } watermark)
-        {
-            first = RowKey.Watermark.ToArray();
-            BinaryPrimitives.WriteUInt64LittleEndian(buffer, watermark);
-            writer.Write(BatchOperation.Put, RowKey.Watermark, buffer[..sizeof(ulong)]);
-        }
-
-        foreach (BatchRow row in batch)
-        {
-            ReadOnlySpan<byte> value = row.Operation == BatchOperation.DeleteRange ? RowKey.ToArray(row.Value) : row.Value;
-            writer.Write(row.Operation, new RowKey(row.Key, buffer).Bytes, value);
-            first ??= RowKey.ToArray(row.Key);
-            last = row.Key;
-        }
-
-        return (first ?? [], RowKey.ToArray(last));
-    }
-
-    private bool TryRemove()
-    {
-        try
-        {
-            Array.ForEach(_parts, File.Delete);
-            return true;
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            return false;
-        }
-    }
+    /// <summary>The stored keys of a file's first and last row, and its size.</summary>
+    private sealed record WrittenFile(byte[] First, byte[] Last, long Bytes);
 }

@@ -119,7 +119,7 @@ public sealed class DeletedRowsTests
             }
 
             store.Commit(batch);
-            deadlines.NoteCheckpoint(StoredDeadlines.FirstIn(batch));
+            deadlines.NoteCheckpoint(to);
         }
     }
 

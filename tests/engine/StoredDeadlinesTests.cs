@@ -79,9 +79,8 @@ public sealed class StoredDeadlinesTests : IDisposable
 
     private void Checkpoint(params (long Deadline, string Name)[] keys)
     {
-        WriteBatch batch = Rows(keys);
-        _store.Commit(batch);
-        _deadlines.NoteCheckpoint(StoredDeadlines.FirstIn(batch));
+        _store.Commit(Rows(keys));
+        _deadlines.NoteCheckpoint(keys.Select(static key => key.Deadline).DefaultIfEmpty(Cell.NoDeadline).Min());
     }
 
     private string Due(long now) =>

@@ -19,7 +19,9 @@ public sealed class RocksDbThreadTests : StorageThreadContract<RocksDbProvider>;
 public sealed class RocksDbModelTests : StorageModelContract<RocksDbProvider>
 {
     [TestMethod]
-    public void Commit_OfLargeSortedBatches_IsDurableAtOnceWithAllBefore()
+    [DataRow(1)]
+    [DataRow(3)]
+    public void Commit_OfLargeSortedBatches_IsDurableAtOnceWithAllBefore(int partCount)
     {
         using var folder = new TemporaryDirectory();
         using IStore store = Open(folder.Path, ("writeBuffer", "1mb"));
@@ -29,16 +31,19 @@ public sealed class RocksDbModelTests : StorageModelContract<RocksDbProvider>
         for (ulong watermark = 1; watermark <= 3; watermark++)
         {
             Commit(store, batch => FillRandom(batch, model, random, prefix));
-            Commit(store, batch =>
+            WriteBatch[] parts = [.. Enumerable.Range(0, partCount).Select(static _ => new WriteBatch())];
+            foreach (WriteBatch part in parts)
             {
-                while (batch.ByteCount < store.BatchBytes / 4)
+                while (part.ByteCount < store.BatchBytes / 4)
                 {
-                    FillRandom(batch, model, random, prefix);
+                    FillRandom(part, model, random, prefix);
                 }
 
-                batch.Watermark = watermark;
-                batch.Sort();
-            });
+                part.Sort();
+            }
+
+            parts[^1].Watermark = watermark;
+            store.Commit(WriteBatch.Join(parts));
             Assert.AreEqual(watermark, store.DurableWatermark);
             using TemporaryDirectory copy = folder.Copy();
             using IStore crashed = Open(copy.Path);
@@ -219,18 +224,28 @@ public sealed class RocksDbTests : StorageContract<RocksDbProvider>
     }
 
     [TestMethod]
-    [DataRow(0, 1)]
-    [DataRow(29, 4)]
-    [DataRow(100, 5)]
-    public void Resize_RunsOnlyTheCompactionThreadsThatFit(long megabytes, int threads)
+    [DataRow(0, 1, 1, 1)]
+    [DataRow(29, 4, 3, 2)]
+    [DataRow(100, 5, 3, 3)]
+    public void Resize_RunsOnlyTheCompactionThreadsThatFit(long megabytes, int threads, int compactions, int subcompactions)
     {
         using var folder = new TemporaryDirectory();
         using IStore store = Open(folder.Path, ("compactionThreads", "5"));
         StoreMemory taken = store.Resize(new StoreMemory(1 << 20, 4 << 20) { ThreadBytesMax = megabytes << 20 });
 
         Assert.AreEqual((threads - 1) * 8 << 20, taken.ThreadBytes);
-        Assert.Contains($"  max_background_compactions={threads}", File.ReadAllLines(Directory.GetFiles(folder.Path, "OPTIONS-*").Max(StringComparer.Ordinal)!));
+        string[] options = File.ReadAllLines(Directory.GetFiles(folder.Path, "OPTIONS-*").Max(StringComparer.Ordinal)!);
+        Assert.Contains($"  max_background_compactions={compactions}", options);
+        Assert.Contains($"  max_subcompactions={subcompactions}", options);
     }
+
+    [TestMethod]
+    [DataRow(2, 1024, 1)]
+    [DataRow(32, 1024, 8)]
+    [DataRow(32, 64, 3)]
+    [DataRow(32, 20, 1)]
+    public void CompactionThreads_ByDefault_FollowTheCoresAndTheCache(int cores, long cacheMegabytes, int threads) =>
+        Assert.AreEqual(threads, RocksDbSettings.AutoCompactionThreads(cores, cacheMegabytes << 20));
 
     [TestMethod]
     public void Resize_WithALimit_OverridesLargerSettings()

@@ -10,6 +10,27 @@ public abstract class StorageModelContract<TProvider> : StorageContract<TProvide
     protected virtual int RandomBatches => 300;
 
     [TestMethod]
+    public void Commit_OfAJoinedBatch_AppliesItsPartsInOrder()
+    {
+        var random = new Random(1);
+        byte[] prefix = Bytes(random, 1100);
+        var model = new SortedDictionary<byte[], byte[]>(ByteOrder.Instance);
+        WriteBatch[] parts = [new(), new(), new(), new() { Watermark = 7 }];
+        foreach (WriteBatch part in parts.Where(part => part != parts[1]))
+        {
+            FillRandom(part, model, random, prefix);
+        }
+
+        parts[2].Sort();
+        WriteBatch joined = WriteBatch.Join(parts);
+        Store.Commit(joined);
+
+        Assert.AreEqual(Describe(Inside(model, [], [], reverse: false)), Describe(Rows(Store)));
+        Assert.AreEqual(7UL, Store.Watermark);
+        Assert.ThrowsExactly<InvalidOperationException>(() => joined.Delete("key"u8));
+    }
+
+    [TestMethod]
     [DataRow(1)]
     [DataRow(2)]
     [DataRow(3)]

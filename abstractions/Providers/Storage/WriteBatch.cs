@@ -69,8 +69,18 @@ public sealed class WriteBatch
     private long[]? _order;
     private int _ordered;
 
-    /// <summary>Whether nothing was added since <see cref="Sort"/>.</summary>
+    // The batches that it was joined from; it has no rows of its own then.
+    private WriteBatch[]? _parts;
+
+    /// <summary>Whether nothing was added since <see cref="Sort"/>. A batch of several <see cref="Parts"/> is never sorted as a whole.</summary>
     public bool IsSorted => _order is not null;
+
+    /// <summary>The batches that it was joined from, or only itself. A store may prepare them concurrently, but applies them in order,
+    /// and all or none.</summary>
+    public IReadOnlyList<WriteBatch> Parts => _parts ?? [this];
+
+    /// <summary>The key of the last row of a sorted batch; otherwise empty.</summary>
+    public ReadOnlySpan<byte> LastKey => _order is not null && _ordered > 0 ? RowAt(_order[_ordered - 1]).Key : default;
 
     /// <summary>How many rows were added.</summary>
     public int Count { get; private set; }
@@ -80,6 +90,22 @@ public sealed class WriteBatch
 
     /// <summary>The store's watermark after the batch, or null to leave it as it is.</summary>
     public ulong? Watermark { get; set; }
+
+    /// <summary>Joins batches without copying their rows.</summary>
+    /// <param name="parts">At least one. They must not change while the result is in use.</param>
+    /// <returns>A batch with the rows of all parts in order, and the watermark of the last. It cannot be added to or sorted.</returns>
+    public static WriteBatch Join(IReadOnlyList<WriteBatch> parts)
+    {
+        ArgumentNullException.ThrowIfNull(parts);
+        ArgumentOutOfRangeException.ThrowIfZero(parts.Count);
+        return parts.Count == 1 ? parts[0] : new WriteBatch
+        {
+            _parts = [.. parts.SelectMany(static part => part.Parts)],
+            Count = parts.Sum(static part => part.Count),
+            ByteCount = parts.Sum(static part => part.ByteCount),
+            Watermark = parts[^1].Watermark,
+        };
+    }
 
     /// <summary>The rows in order.</summary>
     public RowEnumerator GetEnumerator() => new(this);
@@ -103,6 +129,7 @@ public sealed class WriteBatch
     /// then what is left of the others by key, each key once.</summary>
     public void Sort()
     {
+        ThrowIfJoined();
         HeapRoom.OfProcess.Pace((long)Count * SortBytesPerRow);
         long[] order = GC.AllocateUninitializedArray<long>(Count);
         int count = 0;
@@ -132,7 +159,7 @@ public sealed class WriteBatch
         }
 
         _blocks.RemoveRange(1, _blocks.Count - 1);
-        _order = null;
+        (_order, _parts) = (null, null);
         _blocks[0].Length = 0;
         _blocks[0].Rows.Clear();
         _ranges.Clear();
@@ -176,8 +203,17 @@ public sealed class WriteBatch
         return block < _blocks.Count;
     }
 
+    private void ThrowIfJoined()
+    {
+        if (_parts is not null)
+        {
+            throw new InvalidOperationException("A joined batch cannot be changed.");
+        }
+    }
+
     private void Add(BatchOperation operation, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {
+        ThrowIfJoined();
         Span<byte> row = Reserve(checked(HeaderBytes + key.Length + value.Length));
         MemoryMarshal.Write(row, key.Length);
         MemoryMarshal.Write(row[sizeof(int)..], value.Length);
@@ -220,12 +256,17 @@ public sealed class WriteBatch
     /// <summary>Walks the rows of a batch that does not change meanwhile.</summary>
     public ref struct RowEnumerator
     {
-        private readonly WriteBatch _batch;
+        private WriteBatch _batch;
+        private ReadOnlySpan<WriteBatch> _laterParts;
 
         // A place, or where the batch is sorted the number of a row.
         private long _next;
 
-        internal RowEnumerator(WriteBatch batch) => _batch = batch;
+        internal RowEnumerator(WriteBatch batch)
+        {
+            _batch = batch;
+            _laterParts = batch._parts;
+        }
 
         /// <summary>The row that was reached.</summary>
         public BatchRow Current { get; private set; }
@@ -234,12 +275,18 @@ public sealed class WriteBatch
         /// <returns>False behind the last.</returns>
         public bool MoveNext()
         {
-            long[]? order = _batch._order;
-            if (order is null ? !_batch.TrySettle(ref _next) : _next == _batch._ordered)
+            while (_batch._order is null ? !_batch.TrySettle(ref _next) : _next == _batch._ordered)
             {
-                return false;
+                if (_laterParts.IsEmpty)
+                {
+                    return false;
+                }
+
+                (_batch, _next) = (_laterParts[0], 0);
+                _laterParts = _laterParts[1..];
             }
 
+            long[]? order = _batch._order;
             if (order is not null && _next % TouchedTogether == 0)
             {
                 _ = _batch.Touch(order.AsSpan((int)_next, Math.Min(TouchedTogether, _batch._ordered - (int)_next)));

@@ -5,100 +5,113 @@ using Marekvs.Abstractions.Storage;
 namespace Marekvs.Storage.Engine;
 
 /// <summary>
-/// Carries changed records to the store, partition by partition: a partition's changed records, its counts and its
-/// digest are taken together inside its shard's lock, so they agree with each other whatever happens in between. The
-/// watermark is the journal position at the start; what is newer is simply written early.
-/// <para>
+/// Writes changed records to the store in batches. The watermark is the journal position at the start; what is newer is written early.
 /// The journal is synced before a batch is committed, so the store never holds what the journal could still lose.
-/// </para>
 /// </summary>
-internal sealed class Checkpointer
+/// <remarks>A large checkpoint has several <see cref="PartitionWriter"/>s, each for a range of partitions. They fill and sort the
+/// parts of a batch in parallel, and the store commits the parts together. The rows of the whole node go into the last part.</remarks>
+internal sealed class Checkpointer(KeyspaceData data, JournalLog journal, IStore store, NodeState node)
 {
     /// <summary>A batch takes at most one in so many bytes of the bound of memory, unless that is very little.</summary>
     private const int BatchShare = 8;
 
+    /// <summary>A part is worth a writer if it reaches this fraction of the store's preferred size. Smaller files cause more compaction.</summary>
+    private const int PartShareMin = 4;
+
     /// <summary>While all calls wait, the disk is waited for only when a batch has grown to this.</summary>
     private const int BytesAtOnceMax = 64 * 1024 * 1024;
-
-    /// <summary>Index pages whose blocks are written before the lock is released.</summary>
-    private const int PagesAtOnce = 32;
 
     /// <summary>The memory of a row besides its bytes: its header, the arrays that sort it, and the filter that the store builds.</summary>
     private const int RowOverheadBytes = 64;
 
-    private readonly KeyspaceData _data;
-    private readonly JournalLog _journal;
-    private readonly IStore _store;
-    private readonly NodeState _state;
-    private readonly WriteBatch _batch = new();
-    private readonly KeyRows _rows;
-    private readonly CollectionWriter _collections;
-    private readonly RecordWriter _value = new();
-    private readonly List<Taken> _taken = [];
-    private readonly List<KeyEntry> _dirty = [];
-    private readonly BlockWriter _blocks;
+    /// <summary>A shard stands for a core, and half of the cores are left to commands.</summary>
+    private readonly PartitionWriter[] _allWriters =
+        [.. Enumerable.Range(0, Math.Max(1, data.Shards.Length / 2)).Select(_ => new PartitionWriter(data, store, node))];
 
-    // The partitions whose slice rows are in the batch.
-    private readonly List<ushort> _partitions = [];
+    private readonly RecordWriter _value = new();
+    private PartitionWriter[] _writers = [];
     private long _firstDeadline = Cell.NoDeadline;
+
+    // The rows of the batch, with an estimate for the partitions that are being taken.
+    private long _rows;
 
     // The memory of the largest recent batch.
     private long _peakBatchBytes;
 
-    public Checkpointer(KeyspaceData data, JournalLog journal, IStore store, NodeState state)
-    {
-        (_data, _journal, _store, _state) = (data, journal, store, state);
-        _rows = new KeyRows(data.Types, data.PagesEagerly ? 0 : data.ResidentElementsMax, _batch);
-        _blocks = new BlockWriter(_rows);
-        _collections = new CollectionWriter(data, _rows);
-    }
-
-    /// <summary>How much the store is given at once.</summary>
-    public long BatchBytes => Math.Max(Limits.BatchBytes, Math.Min(_store.BatchBytes, _data.Memory.BytesMax / BatchShare));
-
-    private bool IsBatchFull => _batch.ByteCount >= BatchBytes || _batch.Count >= _data.Memory.BatchRows || _data.CommitsEachPartition;
+    /// <summary>How much the store is given at once by a single writer.</summary>
+    public long BatchBytes => PartBytes(parts: 1);
 
     /// <summary>One round. Only one runs at a time.</summary>
     /// <param name="state">What the node says of itself, taken before <paramref name="watermark"/>.</param>
     /// <param name="watermark">The journal position everything before which is in the locks' hands already.</param>
     /// <param name="atOnce">Lets nothing change while it calls what takes the changes, or null.</param>
-    /// <param name="cancellation">Gives up between two parts.</param>
+    /// <param name="cancellation">Gives up between two partitions.</param>
     /// <exception cref="StorageException">The store failed; what was not written stays changed.</exception>
     public void Run(CheckpointState state, long watermark, Action<Action>? atOnce, CancellationToken cancellation)
     {
         try
         {
-            _data.StoredDeadlines.DeleteOrphans(_batch);
-            if (atOnce is null)
+            if (atOnce is not null)
             {
-                TakeChanges(inParts: true, cancellation);
+                // Only this thread can enter the locks that it holds.
+                atOnce(() => TryTakeChanges(writers: 1, isAtOnce: true, cancellation));
             }
-            else
+            else if (!TryTakeChanges(CountWriters(), isAtOnce: false, cancellation))
             {
-                atOnce(() => TakeChanges(inParts: false, cancellation));
+                RollBack();
+                TryTakeChanges(writers: 1, isAtOnce: false, cancellation);
             }
 
-            _state.Clears.WriteRows(_batch);
+            WriteBatch last = _writers[^1].Batch;
+            node.Clears.WriteRows(last);
             state.Write(_value);
-            _batch.Put(StorageKeys.State, _value.Written);
-            _batch.Watermark = (ulong)watermark;
-            _data.Subscriptions?.Seal(_value.Written, _batch);
-            _data.Moves.Write(_batch);
+            last.Put(StorageKeys.State, _value.Written);
+            last.Watermark = (ulong)watermark;
+            data.Subscriptions?.Seal(_value.Written, last);
+            data.Moves.Write(last);
             Commit();
-            _state.Clears.EndCheckpoint();
-            _data.StoredDeadlines.NoteCheckpoint(_firstDeadline);
+            node.Clears.EndCheckpoint();
+            data.StoredDeadlines.NoteCheckpoint(_firstDeadline);
             _firstDeadline = Cell.NoDeadline;
             ForEachShard(static shard => shard.BlockDeadlines.EndCheckpoint());
         }
         catch
         {
-            GiveBack();
+            RollBack();
             throw;
         }
     }
 
-    private void TakeChanges(bool inParts, CancellationToken cancellation)
+    private long PartBytes(int parts) => Math.Max(Limits.BatchBytes, Math.Min(store.BatchBytes, data.Memory.BytesMax / BatchShare / parts));
+
+    private int CountWriters()
     {
+        if (_allWriters.Length == 1 || data.Purge.IsPending)
+        {
+            return 1;
+        }
+
+        long rows = Enumerable.Range(0, Limits.Partitions).Sum(partition => (long)DirtyRowsOf((ushort)partition));
+        long bytes = Math.Max(rows * RowOverheadBytes, data.Shards.Sum(static shard => shard.DirtyBlockBytes));
+        long partBytesMin = Math.Max(Limits.BatchBytes, store.BatchBytes / PartShareMin);
+        return (int)Math.Clamp(Math.Min(bytes, data.Memory.BytesMax / BatchShare) / partBytesMin, 1, _allWriters.Length);
+    }
+
+    private int DirtyRowsOf(ushort partition) => data.ShardOf(partition).DirtyRows.Of(partition);
+
+    /// <summary>Takes all changes, and commits all batches but the last.</summary>
+    /// <returns>False if a flush has overtaken several writers. Their parts have no common order in which to place its range deletes.</returns>
+    private bool TryTakeChanges(int writers, bool isAtOnce, CancellationToken cancellation)
+    {
+        _writers = _allWriters[..writers];
+        for (int i = 0; i < writers; i++)
+        {
+            _writers[i].Range = (Limits.Partitions * i / writers, Limits.Partitions * (i + 1) / writers);
+            _writers[i].WritesFlushes = writers == 1;
+        }
+
+        data.StoredDeadlines.DeleteOrphans(_writers[0].Batch);
+
         // Once each lock has been held, everything before the watermark has queued its partition.
         ForEachShard(static shard =>
         {
@@ -106,51 +119,80 @@ internal sealed class Checkpointer
             shard.BlockDeadlines.BeginCheckpoint();
         });
 
-        _data.Subscriptions?.BeginCheckpoint();
-
-        // In the order of the store, so that the batches of a round do not overlap. What changes again waits for the next round.
-        bool[] queued = _data.Partitions.IsQueued;
-        for (int next = Array.IndexOf(queued, true); next >= 0; next = Array.IndexOf(queued, true, next + 1))
+        data.Subscriptions?.BeginCheckpoint();
+        while (true)
         {
-            cancellation.ThrowIfCancellationRequested();
-            if (!_data.Moves.Partitions.Contains((ushort)next))
+            ForEachWriter(writer => Fill(writer, isAtOnce, cancellation));
+            bool isLast = Array.TrueForAll(_writers, static writer => writer.Range.From == writer.Range.To);
+            if (isLast)
             {
-                Take((ushort)next);
+                TakeLast(_writers[^1]);
             }
 
-            if (inParts ? IsBatchFull : _batch.ByteCount >= BytesAtOnceMax)
+            if (writers > 1 && data.Purge.IsPending)
             {
-                Commit();
+                return false;
             }
-        }
 
-        foreach (ushort partition in _data.Moves.Partitions)
-        {
-            Take(partition);
-        }
+            if (isLast)
+            {
+                return true;
+            }
 
-        lock (_data.Shards[0].Lock)
-        {
-            BeginPurge();
+            Commit();
         }
     }
 
-    private void Take(ushort partition)
+    /// <summary>Takes partitions until the writer's range ends, or its part or the batch is full.</summary>
+    private void Fill(PartitionWriter writer, bool isAtOnce, CancellationToken cancellation)
     {
-        Shard shard = _data.ShardOf(partition);
-        TakeAhead(shard, partition);
-        lock (shard.Lock)
+        (long bytesMax, long rowsMax) = isAtOnce ? (BytesAtOnceMax, long.MaxValue) : (PartBytes(_writers.Length), data.Memory.BatchRows);
+        (int from, int to) = writer.Range;
+
+        // In the order of the store, so that the batches of a round do not overlap. What changes again waits for the next round.
+        while (Array.IndexOf(data.Partitions.IsQueued, true, from, to - from) is >= 0 and int next)
         {
-            BeginPurge();
-            TakePartition(shard, partition);
+            cancellation.ThrowIfCancellationRequested();
+            if (!data.Moves.Partitions.Contains((ushort)next))
+            {
+                // Reserved first, or each writer could exceed the limit by a large partition.
+                (int expected, int before) = (DirtyRowsOf((ushort)next), writer.Batch.Count);
+                if (Interlocked.Add(ref _rows, expected) - expected >= rowsMax)
+                {
+                    return;
+                }
+
+                writer.Take((ushort)next);
+                Interlocked.Add(ref _rows, writer.Batch.Count - before - expected);
+            }
+
+            writer.Range = (from = next + 1, to);
+            if (writer.Batch.ByteCount >= bytesMax || (data.CommitsEachPartition && !isAtOnce))
+            {
+                return;
+            }
         }
 
-        _data.TombstoneRows.Write(partition, _batch);
+        writer.Range = (to, to);
+    }
+
+    /// <summary>Takes what has to be in the batch with the watermark.</summary>
+    private void TakeLast(PartitionWriter writer)
+    {
+        foreach (ushort partition in data.Moves.Partitions)
+        {
+            writer.Take(partition);
+        }
+
+        lock (data.Shards[0].Lock)
+        {
+            writer.BeginPurge();
+        }
     }
 
     private void ForEachShard(Action<Shard> action)
     {
-        foreach (Shard shard in _data.Shards)
+        foreach (Shard shard in data.Shards)
         {
             lock (shard.Lock)
             {
@@ -159,187 +201,51 @@ internal sealed class Checkpointer
         }
     }
 
-    /// <summary>Takes the dirty blocks of a partition, and most of what changed in its large collections. The lock is held only
-    /// while a part is copied. Rows that are written again later in the batch replace these.</summary>
-    private void TakeAhead(Shard shard, ushort partition)
+    /// <summary>Returns when all have ended, also if one throws.</summary>
+    private void ForEachWriter(Action<PartitionWriter> action)
     {
-        foreach (SliceIndex index in _data.Indexes.Of(partition))
+        if (_writers.Length == 1 || data.Jobs.IsInline)
         {
-            for (int from = 0, pages = int.MaxValue; from < pages; from += PagesAtOnce)
-            {
-                lock (shard.Lock)
-                {
-                    BeginPurge();
-                    pages = Math.Min(pages, index.UnsavedPages.Count);
-                    _blocks.Write(shard, index, from, from + PagesAtOnce, _dirty);
-                    _dirty.RemoveAll(static entry => entry.Elements is not { } elements || !CollectionWriter.IsLarge(elements));
-                }
-
-                foreach (KeyEntry entry in _dirty)
-                {
-                    _collections.WriteAhead(shard, entry, entered: BeginPurge);
-                }
-
-                _dirty.Clear();
-            }
+            Array.ForEach(_writers, action);
         }
-    }
-
-    /// <summary>Takes all that is still dirty in a partition, with its counts and digests. The lock is held.</summary>
-    private void TakePartition(Shard shard, ushort partition)
-    {
-        _partitions.Add(partition);
-        foreach (SliceIndex index in _data.Indexes.Of(partition).Where(static index => index.Counts.Dirty > 0))
+        else
         {
-            _blocks.Write(shard, index, from: 0, int.MaxValue, _dirty);
+            Task.WhenAll(_writers.Select(writer => Task.Run(() => action(writer)))).GetAwaiter().GetResult();
         }
-
-        foreach (KeyEntry entry in _dirty)
-        {
-            Take(shard, entry);
-        }
-
-        _dirty.Clear();
-        shard.DirtyRows.Clear(partition);
-        _data.TombstoneRows.BeginSave(partition);
-        if (_data.RangeSweeps.HasIn(partition))
-        {
-            SweepProgress.Save(_data.RangeSweeps, partition, name => shard.Find(_data.HashOf(name), name), _batch);
-        }
-
-        _data.WriteSlices(partition, _batch, _value, _state.AppliedSequence((long)_store.Watermark));
-        _data.Subscriptions?.Save(partition, _batch);
-        _data.Partitions.IsQueued[partition] = false;
-    }
-
-    private void BeginPurge() => _data.Purge.Begin(_batch);
-
-    private void Take(Shard shard, KeyEntry entry)
-    {
-        var taken = new Taken
-        {
-            Shard = shard,
-            Entry = entry,
-            Attention = entry.IndexedAttention,
-            IsNew = entry.IsUnwritten,
-        };
-        entry.IsUnwritten = false;
-        if (entry.Elements is { DamagedBundle: null } elements)
-        {
-            _collections.Write(shard, entry, elements);
-        }
-
-        if (entry.Incoming is not null || entry.IsOrphaned)
-        {
-            // In the same batch, so that a start finds these pages or records after any crash.
-            byte tag = entry.Incoming is null ? StorageKeys.RegisterTag : StorageKeys.IncomingTag;
-            _batch.Put(new Tombstone(entry, [tag]).Key.ToBytes(), default);
-        }
-
-        HiddenKeys.WriteRow(entry, _batch);
-        taken.Values = _data.ValuePages.Write(entry, _batch, _value);
-        taken.HasLargeValueRow = _rows.WriteKey(entry, taken.Values);
-        _taken.Add(taken);
-        (entry.IsDirty, entry.IsFlushing) = (false, true);
-        shard.Table.SetDirty(KeyTable.SlotOf(entry), isDirty: false);
     }
 
     private void Commit()
     {
-        _firstDeadline = Math.Min(_firstDeadline, StoredDeadlines.FirstIn(_batch));
-        _data.Objects.Write(_batch);
-        _data.Subscriptions?.SaveNodeRows(_batch);
-        long bytes = _batch.ByteCount + ((long)_batch.Count * RowOverheadBytes);
+        WriteBatch last = _writers[^1].Batch;
+        if (Array.Exists(_writers, static writer => writer.HasSweeps))
+        {
+            SweepProgress.Write(data.RangeSweeps, last);
+        }
+
+        data.Objects.Write(last);
+        data.Subscriptions?.SaveNodeRows(last);
+        _firstDeadline = Math.Min(_firstDeadline, _writers.Min(static writer => writer.TakeFirstDeadline()));
+        WriteBatch batch = WriteBatch.Join([.. _writers.Select(static writer => writer.Batch).Where(static part => part.Count > 0)]);
+        long bytes = batch.ByteCount + ((long)batch.Count * RowOverheadBytes);
         _peakBatchBytes = Math.Max(bytes, _peakBatchBytes - (_peakBatchBytes / 16));
-        _batch.Sort();
-        _data.Memory.CheckpointReserve = _peakBatchBytes - bytes;
-        _journal.Sync();
-        _store.Commit(_batch);
-        _batch.Clear();
-        _data.Memory.CheckpointReserve = _peakBatchBytes;
+        ForEachWriter(static writer => writer.Batch.Sort());
+        data.Memory.CheckpointReserve = _peakBatchBytes - bytes;
+        journal.Sync();
+        store.Commit(batch);
+        Array.ForEach(_writers, static writer => writer.Batch.Clear());
+        (_rows, data.Memory.CheckpointReserve) = (0, _peakBatchBytes);
 
         // Before anything written since may leave memory: the store counts again.
-        _data.Purge.Done(_data.Shards);
-        _data.Subscriptions?.EndBatch(isStored: true);
-        _partitions.ForEach(_data.TombstoneRows.EndSave);
-        _partitions.Clear();
-        _blocks.Confirm();
-        foreach (Taken taken in _taken)
-        {
-            lock (taken.Shard.Lock)
-            {
-                Confirm(taken);
-            }
-        }
-
-        _taken.Clear();
-        _collections.Confirm();
+        data.Purge.Done(data.Shards);
+        data.Subscriptions?.EndBatch(isStored: true);
+        ForEachWriter(static writer => writer.Confirm());
     }
 
-    private static void Confirm(in Taken taken)
+    private void RollBack()
     {
-        KeyEntry entry = taken.Entry;
-        Shard shard = taken.Shard;
-        shard.StoreVersion++;
-        entry.IsFlushing = false;
-        if (entry.IsDropped)
-        {
-            return;
-        }
-
-        entry.HasLargeValueRow = taken.HasLargeValueRow;
-        taken.Values?.Confirm(entry);
-        entry.StoredAttention = taken.Attention;
-        if (!entry.IsDirty && entry.IsBlank)
-        {
-            shard.Drop(entry);
-        }
-        else if (!taken.IsNew || entry.IsDirty || !shard.TryPack(entry))
-        {
-            // A key that is written again may be written often.
-            shard.PackLater(entry);
-        }
-    }
-
-    /// <summary>The round failed: what was taken is changed again.</summary>
-    private void GiveBack()
-    {
-        // First, because the elements of a key that is no longer flushing may be unloaded unless they are dirty.
-        _collections.GiveBack();
-        foreach (Taken taken in _taken)
-        {
-            lock (taken.Shard.Lock)
-            {
-                taken.Entry.IsFlushing = false;
-                if (!taken.Entry.IsDropped)
-                {
-                    taken.Shard.MarkDirty(taken.Entry);
-                }
-            }
-        }
-
-        _dirty.Clear();
-        _blocks.RollBack();
-        _taken.Clear();
-        foreach ((_, Slice slice) in _partitions.SelectMany(_data.Partitions.SlicesOf))
-        {
-            slice.Saved = SavedRows.Unknown;
-        }
-
-        _partitions.ForEach(partition => _data.ShardOf(partition).QueuePartition(partition));
-        _partitions.Clear();
-        _batch.Clear();
-        _data.Purge.Failed();
-        _data.Subscriptions?.EndBatch(isStored: false);
-    }
-
-    private struct Taken
-    {
-        public Shard Shard;
-        public KeyEntry Entry;
-        public bool IsNew;
-        public bool HasLargeValueRow;
-        public SavedValues? Values;
-        public long Attention;
+        Array.ForEach(_writers, static writer => writer.RollBack());
+        _rows = 0;
+        data.Purge.Failed();
+        data.Subscriptions?.EndBatch(isStored: false);
     }
 }

@@ -13,17 +13,24 @@ internal static class SweepProgress
 {
     private static ReadOnlySpan<byte> RowKey => [StorageKeys.MetaSpace, (byte)'s', (byte)'w', (byte)'e', (byte)'e', (byte)'p', (byte)'s'];
 
-    /// <summary>Notes the progress in a partition that a checkpoint is taking, and adds the row to its batch. The lock is held.</summary>
-    public static void Save(RangeSweeps sweeps, ushort partition, Func<byte[], KeyEntry?> find, WriteBatch batch)
+    /// <summary>Notes the progress in a partition that a checkpoint is taking. The lock is held.</summary>
+    public static void Note(RangeSweeps sweeps, ushort partition, Func<byte[], KeyEntry?> find)
     {
-        var row = new RecordWriter();
         foreach (RangeSweep sweep in sweeps.All)
         {
             if (sweep.Partition == partition && find(sweep.Name)?.Elements is { Hidden: { } hidden } elements && hidden.Sweeps.Contains(sweep))
             {
                 sweep.Stored = (elements.DigestSum, sweep.Remaining);
             }
+        }
+    }
 
+    /// <summary>Adds the row to the batch that has those partitions.</summary>
+    public static void Write(RangeSweeps sweeps, WriteBatch batch)
+    {
+        var row = new RecordWriter();
+        foreach (RangeSweep sweep in sweeps.All)
+        {
             if (sweep.Stored is { } progress)
             {
                 row.WriteUInt64(HashOf(sweep));

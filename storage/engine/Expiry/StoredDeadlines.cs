@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using Marekvs.Abstractions;
-using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Storage;
 
 namespace Marekvs.Storage.Engine;
@@ -18,23 +17,8 @@ internal sealed class StoredDeadlines
     private byte[]? _firstFound;
     private byte[] _reached = DeadlineRow.FirstAt(0);
 
-    /// <summary>The earliest deadline that a batch writes.</summary>
-    public static long FirstIn(WriteBatch batch)
-    {
-        long first = Cell.NoDeadline;
-        foreach (BatchRow row in batch)
-        {
-            if (row is { Operation: BatchOperation.Put, Key: [StorageKeys.DeadlineSpace, ..] })
-            {
-                first = Math.Min(first, DeadlineRow.DeadlineIn(row.Key));
-            }
-        }
-
-        return first;
-    }
-
     /// <summary>The store has taken a checkpoint.</summary>
-    /// <param name="first">What <see cref="FirstIn"/> said of its batches.</param>
+    /// <param name="first">The earliest deadline that it has written.</param>
     public void NoteCheckpoint(long first)
     {
         lock (_lock)

@@ -20,6 +20,10 @@ internal sealed class KeyRows(KeyTypeCatalog types, int bundledMax, WriteBatch b
     private readonly RecordWriter _elements = new();
     private readonly RecordWriter _paged = new();
     private readonly RecordWriter _head = new();
+    private long _firstDeadline = Cell.NoDeadline;
+
+    /// <summary>The earliest deadline among the rows that were written since the last call.</summary>
+    public long TakeFirstDeadline() => Interlocked.Exchange(ref _firstDeadline, Cell.NoDeadline);
 
     /// <summary>Writes the head row of a key, its large value and its deadline row. Element rows must be written first.</summary>
     /// <param name="entry">The key.</param>
@@ -27,7 +31,7 @@ internal sealed class KeyRows(KeyTypeCatalog types, int bundledMax, WriteBatch b
     /// <returns>Whether it has a large value now.</returns>
     public bool WriteKey(KeyEntry entry, SavedValues? saved)
     {
-        DeadlineRow.Move(batch, _key, entry.Partition, entry.Name, entry.StoredAttention, entry.IndexedAttention);
+        MoveDeadline(entry.Partition, entry.Name, entry.StoredAttention, entry.IndexedAttention);
 
         var head = new HeadRow
         {
@@ -66,7 +70,7 @@ internal sealed class KeyRows(KeyTypeCatalog types, int bundledMax, WriteBatch b
     {
         ReadOnlySpan<byte> name = KeyBlock.NameIn(block);
         scoped var head = new HeadRow { TypeOrder = KeyBlock.TypeIn(block), Deadline = KeyBlock.DeadlineIn(block) };
-        DeadlineRow.Move(batch, _key, KeyHash.PartitionOf(hash), name, KeyBlock.StoredDeadlineIn(block), head.Deadline);
+        MoveDeadline(KeyHash.PartitionOf(hash), name, KeyBlock.StoredDeadlineIn(block), head.Deadline);
         if (KeyBlock.HasElements(block))
         {
             head.Bundle = KeyBlock.BundleIn(block, out RecordState register);
@@ -179,6 +183,15 @@ internal sealed class KeyRows(KeyTypeCatalog types, int bundledMax, WriteBatch b
         }
 
         return cell.Written;
+    }
+
+    private void MoveDeadline(ushort partition, ReadOnlySpan<byte> name, long from, long to)
+    {
+        if (from != to)
+        {
+            DeadlineRow.Move(batch, _key, partition, name, from, to);
+            _firstDeadline = Math.Min(_firstDeadline, to);
+        }
     }
 
     private void WriteElement(KeyEntry entry, ReadOnlySpan<byte> suffix, ReadOnlySpan<byte> cell)

@@ -1,4 +1,6 @@
+using System.Collections.Concurrent;
 using System.IO.Hashing;
+using System.Runtime.CompilerServices;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Crdt;
@@ -19,7 +21,7 @@ internal sealed class ChangeSubscriptions(ChangeSubscription[] all, PartitionTab
     private readonly Lock _versions = new();
     private readonly Lock _following = new();
     private readonly RecordWriter _scratch = new();
-    private readonly List<(SliceFeed Slice, (int, DerivedRows) Saved)> _saving = [];
+    private readonly ConcurrentQueue<(SliceFeed Slice, StrongBox<(int, DerivedRows)> Saved)> _saving = [];
 
     // A partition that arrives is followed before its slices are reset, and readable afterwards.
     private volatile PartitionSet _followed = held;
@@ -187,8 +189,8 @@ internal sealed class ChangeSubscriptions(ChangeSubscription[] all, PartitionTab
         }
     }
 
-    /// <summary>Adds a partition's state to the batch that has its keys; its shard is locked.</summary>
-    public void Save(ushort partition, WriteBatch batch)
+    /// <summary>Adds a partition's state to the batch that has its keys; its shard is locked. Partitions are saved concurrently.</summary>
+    public void Save(ushort partition, WriteBatch batch, RecordWriter scratch)
     {
         foreach (ChangeSubscription subscription in all)
         {
@@ -197,8 +199,9 @@ internal sealed class ChangeSubscriptions(ChangeSubscription[] all, PartitionTab
                 if (slice.IsUnsaved)
                 {
                     // Listed first, so that a failure halfway leaves it unsaved.
-                    _saving.Add((slice, default));
-                    _saving[^1] = (slice, slice.Save(subscription.Keys, batch, _scratch));
+                    var saved = new StrongBox<(int, DerivedRows)>();
+                    _saving.Enqueue((slice, saved));
+                    saved.Value = slice.Save(subscription.Keys, batch, scratch);
                 }
             }
         }
@@ -219,8 +222,11 @@ internal sealed class ChangeSubscriptions(ChangeSubscription[] all, PartitionTab
     public void EndBatch(bool isStored)
     {
         Array.ForEach(all, one => one.NodeRows.EndSave(isStored));
-        _saving.ForEach(one => one.Slice.EndSave(isStored ? one.Saved : null));
-        _saving.Clear();
+        while (_saving.TryDequeue(out (SliceFeed Slice, StrongBox<(int, DerivedRows)> Saved) saving))
+        {
+            saving.Slice.EndSave(isStored ? saving.Saved.Value : null);
+        }
+
         Array.ForEach(isStored ? [] : all, static one => one.Backlog.HasUnsaved = true);
     }
 
