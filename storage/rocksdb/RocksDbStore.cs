@@ -19,6 +19,9 @@ internal sealed class RocksDbStore : IStore
     private const int NativeHeaderBytes = 64;
     private const int NativeRowBytesMax = 1 + 5 + 5 + 1;
 
+    /// <summary>What a write buffer adds to a row: lengths, a sequence number and the links of its skip list.</summary>
+    private const int BufferRowBytes = 24;
+
     /// <summary>While loads come, new files are merged only when they are so many. Each load leaves a small one whose rows lie between
     /// all those before; and while a merge runs, large ones do not get past it to the last level.</summary>
     private const int LoadedFilesMax = 128;
@@ -207,7 +210,7 @@ internal sealed class RocksDbStore : IStore
         {
             _compactor.DropFiles(largeRanges, () => WriteToBuffer(batch));
         }
-        else if (!batch.Parts.All(static part => part.IsSorted) || batch.ByteCount < _bufferBytes / 2 || !TryWriteFile(batch))
+        else if (!batch.Parts.All(static part => part.IsSorted) || BufferedBytes(batch) < _bufferBytes / 2 || !TryWriteFile(batch))
         {
             // Smaller files would be merged with the large ones more often than those of full buffers are.
             WriteToBuffer(batch);
@@ -421,6 +424,8 @@ internal sealed class RocksDbStore : IStore
             wait.SpinOnce();
         }
     }
+
+    private static long BufferedBytes(WriteBatch batch) => batch.ByteCount + ((long)batch.Count * BufferRowBytes);
 
     /// <summary>A native batch with room for all rows, as one that grows is copied each time. None is kept: it would never
     /// give back what the largest took.</summary>

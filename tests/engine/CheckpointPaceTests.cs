@@ -1,3 +1,4 @@
+using Marekvs.Modules.Keys;
 using Marekvs.Modules.Strings;
 using Marekvs.Testing;
 
@@ -59,6 +60,51 @@ public sealed class CheckpointPaceTests
         }
 
         Assert.AreEqual(before, runner.Keyspace.Statistics.Checkpoints);
+    }
+
+    [TestMethod]
+    public async Task Checkpoint_AfterALongIdleTime_StillWaitsUnderLoad()
+    {
+        await using KeyspaceRunner runner = Start();
+        runner.Advance(60_000);
+        await runner.Keyspace.TickAsync();
+        long before = runner.Keyspace.Statistics.Checkpoints;
+
+        for (int i = 0; i < 25; i++)
+        {
+            runner.Run($"SET large {Large}");
+        }
+
+        runner.Advance(100);
+        await runner.Keyspace.TickAsync();
+
+        Assert.AreEqual(before, runner.Keyspace.Statistics.Checkpoints);
+    }
+
+    [TestMethod]
+    [DataRow(0, 1)]
+    [DataRow(20, 0)]
+    public async Task Checkpoint_ForManyDeletedKeys_StartsOnlyIfFewOthersHaveChanged(int newThousands, int expected)
+    {
+        const int DeletedThousands = 51;
+        static IEnumerable<string> names(string prefix, int thousand) => Enumerable.Range(1000 * thousand, 1000).Select(i => $"{prefix}{i}");
+        await using var runner = new KeyspaceRunner(
+            new RunnerSettings(Shards: 1, SegmentBytes: 16 << 20), new SortedStore(), new StringsModule(), new KeysModule());
+        void set(string prefix, int thousands) =>
+            Enumerable.Range(0, thousands).ToList().ForEach(thousand => runner.Run($"MSET {string.Join(" v ", names(prefix, thousand))} v"));
+        set("old", DeletedThousands);
+        await runner.Keyspace.CheckpointAsync();
+        long before = runner.Keyspace.Statistics.Checkpoints;
+
+        set("new", newThousands);
+        for (int thousand = 0; thousand < DeletedThousands; thousand++)
+        {
+            runner.Run($"DEL {string.Join(' ', names("old", thousand))}");
+        }
+
+        await runner.Keyspace.TickAsync();
+
+        Assert.AreEqual(before + expected, runner.Keyspace.Statistics.Checkpoints);
     }
 
     private static KeyspaceRunner Start() => new(

@@ -31,4 +31,22 @@ public sealed class CheckpointRequestTests
         await slow;
         Assert.IsLessThan(Turns / 2, others, "nobody asks again and again whether it has ended");
     }
+
+    [TestMethod]
+    [DataRow(false)]
+    [DataRow(true)]
+    public async Task Suggestion_DuringACheckpoint_IsDroppedUnlikeARequest(bool isRequest)
+    {
+        var store = new SortedStore();
+        await using var runner = new KeyspaceRunner(store, new BagModule());
+        CheckpointRequests requests = runner.Keyspace.Data.Checkpoints;
+        long before = requests.Completed;
+        store.AfterCommit = isRequest ? requests.Ask : requests.Suggest;
+        requests.Suggest();
+
+        await runner.Keyspace.Data.Jobs.Checkpoints.RunAsync(isOneRound: true);
+
+        Assert.AreEqual((before + 1, isRequest), (requests.Completed, requests.IsPending));
+        store.AfterCommit = null;
+    }
 }

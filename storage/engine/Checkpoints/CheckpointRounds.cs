@@ -75,6 +75,7 @@ internal sealed class CheckpointRounds(
     private long _failures;
     private long _lastAt = time.GetUtcNow().ToUnixTimeMilliseconds();
     private long _endedAt = time.GetTimestamp();
+    private long _caughtUpAt = time.GetTimestamp();
     private long _lastMilliseconds;
 
     public long Failures => Volatile.Read(ref _failures);
@@ -102,8 +103,11 @@ internal sealed class CheckpointRounds(
 
     private bool IsReclaimDue => _reclaiming is null && journal.Room.IsReclaimDue;
 
-    private bool HoldsMuchMemory => data.Shards.Sum(static shard => shard.DirtyBlockBytes) > data.Memory.BytesMax / DirtyShare ||
-        data.Shards.Sum(static shard => shard.Deleted) > DeletedKeysMax;
+    private bool HoldsMuchMemory => data.Shards.Sum(static shard => shard.DirtyBlockBytes) > data.Memory.BytesMax / DirtyShare || HoldsMostlyDeletes;
+
+    /// <summary>Deleted keys have to be three quarters of the dirty ones. With short TTLs, each round would otherwise store the new keys,
+    /// whose expiry would start the next.</summary>
+    private bool HoldsMostlyDeletes => data.Shards.Sum(static shard => shard.Deleted) is > DeletedKeysMax and var deleted && deleted > data.DirtyKeys / 4 * 3;
 
     private bool HasMuchToReplay => journal.End - _flushedTo > (long)SegmentsAheadMax * pace.SegmentBytes;
 
@@ -141,7 +145,8 @@ internal sealed class CheckpointRounds(
         long ahead = journal.End - Volatile.Read(ref _position);
         TimeSpan elapsed = time.GetElapsedTime(Volatile.Read(ref _endedAt));
         (_end, _endAt) = journal.End == _end ? (_end, _endAt) : (journal.End, time.GetTimestamp());
-        bool isTime = (elapsed >= pace.Interval && !MayWait(elapsed, ahead)) || HoldsMuchMemory;
+        _caughtUpAt = ahead == 0 ? time.GetTimestamp() : Math.Max(_caughtUpAt, Volatile.Read(ref _endedAt));
+        bool isTime = (elapsed >= pace.Interval && !MayWait(ahead)) || HoldsMuchMemory;
 
         // What is not stored takes room twice, so a tight disk does not let it pile up.
         bool isTight = journal.IsTight && journal.End != _flushedTo;
@@ -323,9 +328,9 @@ internal sealed class CheckpointRounds(
     }
 
     /// <summary>Under load a round waits beyond its time: what is written again meanwhile goes to the store once. A start
-    /// has no more to replay for it, and no key expires later.</summary>
-    private bool MayWait(TimeSpan elapsed, long ahead) =>
-        elapsed < pace.IntervalUnderLoad && ahead >= AheadUnderLoad && time.GetElapsedTime(_endAt) < QuietFor && !HasMuchToReplay;
+    /// has no more to replay for it, and no key expires later. Idle time before the load does not count.</summary>
+    private bool MayWait(long ahead) => time.GetElapsedTime(_caughtUpAt) < pace.IntervalUnderLoad &&
+        ahead >= AheadUnderLoad && time.GetElapsedTime(_endAt) < QuietFor && !HasMuchToReplay;
 
     /// <summary>The disk is full: nothing is written that would have the store tidy up by itself.</summary>
     private void Reclaim()

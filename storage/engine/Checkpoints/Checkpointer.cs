@@ -24,6 +24,9 @@ internal sealed class Checkpointer(KeyspaceData data, JournalLog journal, IStore
     /// <summary>The memory of a row besides its bytes: its header, the arrays that sort it, and the filter that the store builds.</summary>
     private const int RowOverheadBytes = 64;
 
+    /// <summary>The memory of a small row with that overhead.</summary>
+    private const int SmallRowBytes = 2 * RowOverheadBytes;
+
     /// <summary>A shard stands for a core, and half of the cores are left to commands.</summary>
     private readonly PartitionWriter[] _allWriters =
         [.. Enumerable.Range(0, Math.Max(1, data.Shards.Length / 2)).Select(_ => new PartitionWriter(data, store, node))];
@@ -92,7 +95,7 @@ internal sealed class Checkpointer(KeyspaceData data, JournalLog journal, IStore
         }
 
         long rows = Enumerable.Range(0, Limits.Partitions).Sum(partition => (long)DirtyRowsOf((ushort)partition));
-        long bytes = Math.Max(rows * RowOverheadBytes, data.Shards.Sum(static shard => shard.DirtyBlockBytes));
+        long bytes = Math.Max(rows * SmallRowBytes, data.Shards.Sum(static shard => shard.DirtyBlockBytes));
         long partBytesMin = Math.Max(Limits.BatchBytes, store.BatchBytes / PartShareMin);
         return (int)Math.Clamp(Math.Min(bytes, data.Memory.BytesMax / BatchShare) / partBytesMin, 1, _allWriters.Length);
     }

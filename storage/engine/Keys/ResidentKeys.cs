@@ -137,10 +137,13 @@ internal sealed class ResidentKeys(KeyspaceData data, HybridClock clock, Deadlin
         data.Edits.Note(entry);
         shard.MarkDirty(entry);
         shard.Account(entry);
-        if (entry is { IsFlushing: false, Elements.IsFarAhead: true } or { Index.Counts.Dirty: SliceDirtyKeysMax } ||
-            data.Memory.FillsBatch(shard, entry.Partition))
+        if (entry is { Index.Counts.Dirty: SliceDirtyKeysMax } || data.Memory.FillsBatch(shard, entry.Partition))
         {
             data.Checkpoints.Ask();
+        }
+        else if (entry is { IsFlushing: false, Elements.IsFarAhead: true })
+        {
+            data.Checkpoints.Suggest();
         }
     }
 
