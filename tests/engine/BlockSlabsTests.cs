@@ -114,7 +114,7 @@ public sealed class BlockSlabsTests
     public void TryJoin_OnlySlabOfEachSizeNearlyFree_ReturnsItsMemory(int blocksLeft)
     {
         long usedBytes = 0;
-        for (int size = 512; size <= BlockSlabs.BlockBytesMax; size += 64)
+        for (int size = 512; size <= KeyBlock.CompactBytesMax; size += 64)
         {
             List<uint> blocks = [.. Enumerable.Range(0, 200).Select(_ => _slabs.TryAllocate(size))];
             blocks[..^blocksLeft].ForEach(_slabs.Free);
@@ -153,7 +153,7 @@ public sealed class BlockSlabsTests
             var random = new Random(4);
             while (!isOver.IsCancellationRequested)
             {
-                _slabs.Fetch((uint)random.Next(1 << 21), from: 0, lines: 2);
+                _slabs.Fetch((uint)random.Next(1 << 21), lines: 2);
             }
         });
         for (int round = 0; round < 30; round++)

@@ -62,7 +62,7 @@ public sealed class BundleEncodingTests
                     Assert.AreEqual(Describe(tree.SeekBefore(sought)), Describe(view.SeekBefore(sought)), $"seed {seed}");
                     if (view.CanEncode && random.Next(3) == 0 && encoded++ < 4)
                     {
-                        edited += view.Edited is null ? 0 : 1;
+                        edited += view.IsPacked ? 1 : 0;
                         view = new ElementTree(new BundleReader().Open(_types, BundleWriter.Encode(_types, view)));
                     }
                 }
@@ -86,7 +86,7 @@ public sealed class BundleEncodingTests
         view.Expand();
 
         CollectionAssert.AreEqual(suffix, view.TakeDirty().Select(static at => at.Suffix).Single());
-        Assert.IsTrue(view.Select(8).Has(ElementMarks.Stored));
+        Assert.IsFalse(view.Select(8).Has(ElementMarks.Dirty));
     }
 
     [TestMethod]

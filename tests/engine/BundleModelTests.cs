@@ -45,7 +45,7 @@ public sealed class BundleModelTests
                 _ => $"{letter}",
             }));
             Assert.AreEqual(rows.Run(command), compact.Run(command), $"step {step}: {command}");
-            edited += EntryOf(compact)?.Elements?.Tree.Edited is null ? 0 : 1;
+            edited += HasRows(compact) ? 1 : 0;
             Assert.AreEqual(rows.Run(read), compact.Run(read), $"step {step}: after {command}");
             rows.Advance(step % 40);
             compact.Advance(step % 40);
@@ -86,10 +86,10 @@ public sealed class BundleModelTests
         }
     }
 
-    private static KeyEntry? EntryOf(KeyspaceRunner runner)
+    private static bool HasRows(KeyspaceRunner runner)
     {
-        KeyTable table = runner.Keyspace.Data.Shards[0].Table;
-        return table.EntryAt(table.Locate(runner.Keyspace.Data.HashOf("k"u8), "k"u8));
+        Shard shard = runner.Keyspace.Data.Shards[0];
+        return shard.Table.FindBlock(runner.Keyspace.Data.HashOf("k"u8), "k"u8) is not 0 and uint block && KeyBlock.HasRows(shard.Blocks.At(block));
     }
 
     private static KeyspaceRunner Open(RunnerSettings settings, bool isAlone)

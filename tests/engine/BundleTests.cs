@@ -83,7 +83,7 @@ public sealed class BundleTests
             {
                 case < 11:
                     // A long value fits no packed block.
-                    model[field] = $"{random.Next()}".PadLeft(random.Next(12) == 0 ? PackedElements.BytesMax : 0, 'v');
+                    model[field] = $"{random.Next()}".PadLeft(random.Next(12) == 0 ? 2 * PackedElements.ElementBytesMax : 0, 'v');
                     runner.Run($"HSET k {field} {model[field]}");
                     break;
                 case < 18:

@@ -1,3 +1,4 @@
+using Marekvs.Abstractions;
 using Marekvs.Modules.Keys;
 using Marekvs.Modules.Strings;
 using Marekvs.Modules.Zsets;
@@ -12,9 +13,6 @@ public sealed class BundleWriteTests : IAsyncDisposable
 {
     private const long MemoryBytes = 8 * 1024 * 1024;
     private const int Sets = 400;
-
-    /// <summary>The entries that wait to be packed in any case.</summary>
-    private const int RecentKeys = 65;
 
     private readonly KeyspaceRunner _runner =
         new(new RunnerSettings(Shards: 1), new SortedStore(), new StringsModule(), new ZsetsModule(), new KeysModule());
@@ -46,52 +44,56 @@ public sealed class BundleWriteTests : IAsyncDisposable
     }
 
     [TestMethod]
-    public void Collections_WithAFewWritesEach_AreNotExpanded_AndArePackedAgain()
+    public async Task WrittenCollections_StayInTheirBlocksAsRows_UntilACheckpointBundlesThem()
     {
         for (int set = 0; set < Sets; set++)
         {
             Assert.AreEqual(":1\r\n", _runner.Run($"ZADD z{set} 100 member:100"));
             Assert.AreEqual(":1\r\n", _runner.Run($"ZREMRANGEBYRANK z{set} 0 0"));
             Assert.AreEqual(":1\r\n", _runner.Run($"EXPIRE z{set} 1000"));
-            Assert.IsNotNull(EntryOf($"z{set}")!.Elements!.Tree.Edited);
+            Assert.IsTrue(KeyBlock.HasRows(BlockOf($"z{set}")));
         }
 
-        Assert.IsLessThanOrEqualTo(RecentKeys, Shard.Table.Counts.Entries);
+        Assert.AreEqual(0, Shard.Table.Counts.Entries);
+        Data.Memory.BytesMax = long.MaxValue / 4;
+        _runner.Run("ZADD z0 100 member:100");
+        int rowBytes = BlockOf("z0").Length;
+        await _runner.Keyspace.CheckpointAsync();
+
+        Assert.IsFalse(KeyBlock.HasRows(BlockOf("z0")));
+        Assert.IsLessThan(rowBytes / 4, BlockOf("z0").Length);
         Assert.AreEqual(":99\r\n", _runner.Run("ZRANK z0 member:100"));
     }
 
     [TestMethod]
-    public void Collection_WithManyWritesInARow_IsExpanded_AndStaysUnpacked()
+    public void Rows_ThatAreRewrittenForLong_KeepTheirSize()
     {
-        for (int member = 0; member < 100; member++)
+        _runner.Run("ZADD z0 100 member:100");
+        int bytes = BlockOf("z0").Length;
+        for (int i = 0; i < 5_000; i++)
         {
-            Assert.AreEqual(":1\r\n", _runner.Run($"ZADD z0 CH {member + 0.5} member:{member}"));
+            Assert.AreEqual(":1\r\n", _runner.Run($"ZADD z0 CH {i + 0.5} member:{i % 100}"));
         }
 
-        for (int set = 1; set < Sets; set++)
-        {
-            _runner.Run($"ZADD z{set} 100 member:100");
-        }
-
-        Assert.IsFalse(EntryOf("z0")!.Elements!.Tree.IsView);
+        Assert.IsLessThan(bytes * 3 / 2, BlockOf("z0").Length);
     }
 
     [TestMethod]
-    public void Digest_OfAnEditedCollection_IsThatOfItsElements()
+    public void Digest_OfAWrittenCollection_IsThatOfItsElements()
     {
         _runner.Run("EXPIRE z0 1000");
         Data.Packing.PackIdle(long.MaxValue);
         _runner.Run("ZADD z0 0.5 member:5 100 member:100");
         _runner.Run("ZREM z0 member:7");
 
-        KeyEntry entry = EntryOf("z0")!;
-        Assert.IsNotNull(entry.Elements!.Tree.Edited);
-        Assert.AreEqual(new RecordDigests(Data.Types).SumOf(entry), entry.Elements.DigestSum);
+        ReadOnlySpan<ulong> buckets = Data.Partitions.Digest(KeyspaceData.PartitionOf("z0"u8), new ulong[Limits.DigestBuckets]);
+        KeyEntry entry = Shard.Find(Data.HashOf("z0"u8), "z0"u8)!;
+        Assert.Contains(entry.Elements!.DigestSum, buckets.ToArray());
     }
 
-    private KeyEntry? EntryOf(string key)
+    private Span<byte> BlockOf(string key)
     {
         byte[] name = System.Text.Encoding.ASCII.GetBytes(key);
-        return Shard.Table.EntryAt(Shard.Table.Locate(Data.HashOf(name), name));
+        return Shard.Blocks.At(Shard.Table.FindBlock(Data.HashOf(name), name));
     }
 }

@@ -72,7 +72,7 @@ public sealed class DeadlineQueueTests
         await using var runner = new KeyspaceRunner(new StringsModule());
         for (int i = 0; i < 1000; i++)
         {
-            runner.Run($"SET key:{i} value EX 1000");
+            runner.Run($"SET key:{i} {new string('v', KeyBlock.CompactBytesMax)} EX 1000");
         }
 
         Assert.AreEqual(1000, runner.Keyspace.Data.Shards.Sum(shard => shard.Deadlines.Count));

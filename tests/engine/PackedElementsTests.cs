@@ -46,15 +46,16 @@ public sealed class PackedElementsTests
     {
         var first = new RecordState { Payload = [], Stamp = new Stamp(1), Origin = new Origin(1, 2) };
         RecordState head = first with { Origin = new Origin(3, 4) };
-        byte[] block = PackedElements.Insert(PackedElements.Empty, PackedElements.First, "b"u8, first, default);
-        block = PackedElements.Insert(block, PackedElements.First, "a"u8, head with { Payload = [1, 2, 3], Length = 3 }, default);
+        byte[] block = new byte[64];
+        int place = PackedElements.Put(block, PackedElements.First, "b"u8, first, default);
+        PackedElements.Put(block, place, "a"u8, head with { Payload = [1, 2, 3], Length = 3 }, default);
 
         // The stamp takes up what the payload leaves, so the origin between them moves.
         foreach (byte[] payload in new byte[][] { [4], [5, 6], [], [7, 8, 9] })
         {
             head.Stamp = new Stamp(head.Stamp.Value + 1);
-            Assert.IsTrue(PackedElements.TryOverwrite(block, PackedElements.First, head, payload));
-            RecordState read = PackedElements.StateAt(block, PackedElements.First);
+            Assert.IsTrue(PackedElements.TryOverwrite(block, place, head, payload));
+            RecordState read = PackedElements.StateAt(block, place);
             Assert.AreEqual(head.Dot, read.Dot);
             CollectionAssert.AreEqual(payload, read.Visible.ToArray());
         }
@@ -76,13 +77,13 @@ public sealed class PackedElementsTests
     public void Packed_TooLargeOrTooRich_BecomesATreeWithEverythingInIt()
     {
         var dot = new Dot(new Stamp(ulong.MaxValue), new Origin(uint.MaxValue));
-        for (byte i = 0; i < 100; i++)
+        for (byte i = 0; i < 200; i++)
         {
             _packed.Add([1, i], Value(dot, new byte[i]), ElementMarks.Stored);
         }
 
         Assert.IsFalse(_packed.IsPacked);
-        Assert.AreEqual((100, 100), (_packed.Count, _packed.Weight));
+        Assert.AreEqual((200, 200), (_packed.Count, _packed.Weight));
         Assert.AreEqual(99, _packed.Find([1, 99]).State.Length);
         Assert.AreEqual(ElementMarks.Stored, _packed.Find([1, 0]).Marks);
 
@@ -122,7 +123,7 @@ public sealed class PackedElementsTests
         var dot = new Dot(new Stamp(9), new Origin(1));
         var large = new ElementTree();
         large.Unpack();
-        large.Add([1, 1], Value(dot, new byte[PackedElements.BytesMax / 2]), ElementMarks.None);
+        large.Add([1, 1], Value(dot, new byte[PackedElements.ElementBytesMax]), ElementMarks.None);
         Assert.IsFalse(large.TryPack());
         Assert.IsFalse(large.IsPacked);
 
@@ -189,13 +190,18 @@ public sealed class PackedElementsTests
     }
 
     [TestMethod]
-    public void Position_OfAnOldBlock_StillTellsWhatWas()
+    public void Value_ThatWasRead_OutlastsChanges()
     {
         var dot = new Dot(new Stamp(9), new Origin(1));
         ElementTree.Position old = _packed.Add([1, 1], Value(dot, [7]), ElementMarks.None);
-        _packed.Replace(old, [1, 1], Value(dot, [8]), ElementMarks.None);
+        ReadOnlySpan<byte> value = old.ToValue().Payload;
+        for (int i = 0; i < 100; i++)
+        {
+            _packed.Replace(old, [1, 1], Value(dot, [8]), ElementMarks.None);
+        }
+
         _packed.Remove(_packed.Find([1, 1]));
-        Assert.AreEqual(7, old.ToValue().Payload[0]);
+        Assert.AreEqual(7, value[0]);
         Assert.AreEqual(0, _packed.Count);
         Assert.IsFalse(_packed.First().IsValid);
     }

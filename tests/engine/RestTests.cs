@@ -99,14 +99,11 @@ public sealed class RestTests : IAsyncDisposable
     }
 
     [TestMethod]
-    public async Task Write_OfKeyAtRest_WakesItUntilItIsIdle()
+    public async Task Write_OfAPackedKey_LeavesItPacked()
     {
         _runner.Run("RPUSH k a b");
         await _runner.Keyspace.CheckpointAsync();
         Assert.AreEqual(":3\r\n", _runner.Run("RPUSH k c"));
-        Assert.AreEqual((0, 1), (Blocks, Awake));
-        _runner.Advance(61_000);
-        _runner.Keyspace.Data.Packing.PackIdle(_runner.Now / 1000);
         Assert.AreEqual((1, 0), (Blocks, Awake));
         await _runner.Keyspace.CheckpointAsync();
         await _runner.CrashAsync();
@@ -114,15 +111,12 @@ public sealed class RestTests : IAsyncDisposable
     }
 
     [TestMethod]
-    public async Task WokenKey_ThatDidNotChange_RestsOnceItIsNotUsed()
+    public async Task Write_ThatChangesNothing_LeavesItPacked()
     {
         _runner.Run("SET k v");
         await _runner.Keyspace.CheckpointAsync();
         Assert.AreEqual("$-1\r\n", _runner.Run("SET k w NX"));
-        Assert.AreEqual((0, 1), (Blocks, Awake));
-        _runner.Advance(61_000);
-        await _runner.Keyspace.TickAsync();
-        Assert.AreEqual((1, 0), (Blocks, Awake));
+        Assert.AreEqual((1, 0, 0), (Blocks, Awake, _runner.Keyspace.Statistics.DirtyKeys));
         Assert.AreEqual("$1\r\nv\r\n", _runner.Run("GET k"));
     }
 
@@ -169,10 +163,9 @@ public sealed class RestTests : IAsyncDisposable
             _runner.Run($"SET k{i} {new string('v', random.Next(1, 600))}");
         }
 
-        long before = _runner.Keyspace.Statistics.ResidentBytes;
         await _runner.Keyspace.CheckpointAsync();
         Assert.AreEqual(Keys, _runner.Keyspace.Statistics.ResidentKeys);
-        Assert.IsLessThan(before * 2 / 3, _runner.Keyspace.Statistics.ResidentBytes);
+        Assert.AreEqual(_runner.Keyspace.Data.Shards.Sum(static shard => shard.Blocks.Bytes), _runner.Keyspace.Statistics.ResidentBytes);
         for (int i = 0; i < Keys; i++)
         {
             _runner.Run(i % 2 == 0 ? $"DEL k{i}" : $"APPEND k{i} more");

@@ -93,10 +93,10 @@ internal sealed class CallCommit(
         foreach (TouchedKey key in call.Effects.Changed)
         {
             call.NoteWritten(key.Entry);
-            call.Notices.AddChange(key.Entry.Name);
+            call.Notices.AddChange(key.Entry);
             if (key.IsNew)
             {
-                call.Notices.AddNew(created++, key.Entry.Name);
+                call.Notices.AddNew(created++, key.Entry.NameSpan);
             }
         }
 

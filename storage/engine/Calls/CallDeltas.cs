@@ -397,14 +397,14 @@ internal sealed class CallDeltas(CausalContext context, CallEffects effects)
 
     /// <summary>Writes a <see cref="HeadMove"/>.</summary>
     public void Move(KeyEntry source, KeyEntry destination) =>
-        EndRecord(effects.BeginRecord(source.Partition, source.Name, JournalEntry.MoveTag, destination.Name));
+        EndRecord(effects.BeginRecord(source, JournalEntry.MoveTag, destination.Name));
 
     /// <summary>Writes a <see cref="ValueMove"/>.</summary>
     /// <returns>The new dot of the value.</returns>
     public Dot MoveValue(KeyEntry source, KeyEntry destination)
     {
         Renew();
-        int token = effects.BeginRecord(source.Partition, source.Name, JournalEntry.ValueMoveTag, destination.Name);
+        int token = effects.BeginRecord(source, JournalEntry.ValueMoveTag, destination.Name);
         CellCodec.WriteSimple(effects.Body, Dot, Cell.NoDeadline, payload: default);
         EndRecord(token);
         _hasRemoved = true;
@@ -416,7 +416,7 @@ internal sealed class CallDeltas(CausalContext context, CallEffects effects)
     {
         Renew();
         var record = new PublishRecord(key.Partition, key.Name, result.Name, deleted, Dot, digest, deadline);
-        int token = effects.BeginRecord(key.Partition, key.Name, PublishRecord.Tag, result.Name);
+        int token = effects.BeginRecord(key, PublishRecord.Tag, result.Name);
         record.WriteDelta(effects.Body);
         EndRecord(token);
         return record;
@@ -457,18 +457,18 @@ internal sealed class CallDeltas(CausalContext context, CallEffects effects)
     {
         ClearVector clear = context.AppliedEverywhere(Dot);
         clear.Space = space;
-        int token = effects.BeginRecord(JournalEntry.EveryPartition, [], JournalEntry.ClearTag, default);
+        effects.EndKey();
+        int token = JournalEntry.BeginRecord(effects.Body, JournalEntry.EveryPartition, [], JournalEntry.ClearTag, default);
         clear.Write(effects.Body);
         EndRecord(token);
         _hasRemoved = true;
         return new PendingClear(JournalEntry.EveryPartition, [], clear, Dot.Stamp);
     }
 
-    /// <summary>The record of a plain write.</summary>
-    public RecordState Plain(byte[] payload, long deadline, Stamp inserted = default) => new()
+    /// <summary>The record of a plain write, with an empty payload.</summary>
+    public RecordState Plain(long deadline, Stamp inserted = default) => new()
     {
-        Payload = payload,
-        Length = payload.Length,
+        Payload = [],
         Origin = Dot.Origin,
         Stamp = Dot.Stamp,
         Generation = inserted,
@@ -568,7 +568,7 @@ internal sealed class CallDeltas(CausalContext context, CallEffects effects)
     private int BeginRecord(KeyEntry entry, byte tag, ReadOnlySpan<byte> element)
     {
         effects.Refusal ??= effects.RefusalOf(tag);
-        return effects.BeginRecord(entry.Partition, entry.Name, tag, element);
+        return effects.BeginRecord(entry, tag, element);
     }
 
     [MethodImpl(MethodImplOptions.NoInlining)]

@@ -47,7 +47,7 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
     private long _checkAt = HeapRoom.AskFrom;
 
     // The key of the last record, if the next one may omit it.
-    private byte[]? _sharedName;
+    private KeyEntry? _sharedKey;
 
     /// <summary>The records of the entry to be.</summary>
     public RecordWriter Body { get; } = new();
@@ -81,6 +81,8 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
         set => _undo.Room = _savedElements.Room = Body.Room = value;
     }
 
+    public PayloadRooms Payloads { get; } = new();
+
     public WriteLimit Limit { get; } = new(data);
 
     /// <summary>Has a call rolled back that conflicts with <see cref="HiddenRanges"/>; false if the change must stand.</summary>
@@ -99,20 +101,19 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
     public byte[]? RefusalOf(byte tag) => data.Kinds.RefusalOf(tag);
 
     /// <summary>Begins a record in <see cref="Body"/>; see <see cref="JournalEntry.BeginRecord"/>.</summary>
-    public int BeginRecord(ushort partition, byte[] name, byte tag, ReadOnlySpan<byte> element)
+    public int BeginRecord(KeyEntry key, byte tag, ReadOnlySpan<byte> element)
     {
-        bool repeatsKey = ReferenceEquals(name, _sharedName);
-        EndKey();
-        if (data.LargeKeys.SharesName(name.Length))
+        bool repeatsKey = key == _sharedKey;
+        if (!repeatsKey)
         {
-            _sharedName = name;
+            _sharedKey = data.LargeKeys.SharesName(key.NameSpan.Length) ? key : null;
         }
 
-        return JournalEntry.BeginRecord(Body, partition, name, tag, element, repeatsKey);
+        return JournalEntry.BeginRecord(Body, key.Partition, key.NameSpan, tag, element, repeatsKey);
     }
 
     /// <summary>Makes the next record name its key, so that the body can be read from there.</summary>
-    public void EndKey() => _sharedName = null;
+    public void EndKey() => _sharedKey = null;
 
     /// <summary>Replaces the single record of a key; the new payload is copied.</summary>
     [MethodImpl(MethodImplOptions.NoInlining)]
@@ -120,11 +121,11 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
     {
         ref RecordState state = ref entry.Value;
         byte[]? room = state.Payload;
-        bool isOverwritten = Fits(state, payload);
+        bool isOverwritten = Fits(state, payload, isBorrowed: entry.Loan is not null);
         if (!isOverwritten)
         {
             // Before anything changes: there may be no memory for it.
-            room = Allocate(payload.Length);
+            room = payload.Length < KeyBlock.CompactBytesMax && entry.Loan is { } loan ? loan.TakeRoom(payload.Length) : Allocate(payload.Length);
         }
 
         ref UndoStep step = ref Remember(entry, UndoKind.Value);
@@ -237,7 +238,7 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
     {
         if (entry.Elements is not { } elements)
         {
-            elements = entry.Elements = new Collection(_types);
+            elements = entry.EnsureElements(_types);
             at = elements.Tree.Find(suffix);
         }
 
@@ -297,16 +298,16 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
     /// <param name="state">What it is to be.</param>
     public void AddElement(KeyEntry entry, ReadOnlySpan<byte> suffix, in RecordState state)
     {
-        entry.Elements ??= new Collection(_types);
+        Collection elements = entry.EnsureElements(_types);
         RememberElement(entry, suffix, default, wasKnown: true, state);
-        entry.Elements.Add(suffix, state);
+        elements.Add(suffix, state);
         Derive(entry, suffix, default, state);
     }
 
     /// <summary>Replaces a collection's time-to-live register.</summary>
     public void SetRegister(KeyEntry entry, in RecordState state)
     {
-        Collection elements = entry.Elements ??= new Collection(_types);
+        Collection elements = entry.EnsureElements(_types);
         ReadOnlySpan<byte> suffix = [StorageKeys.RegisterTag];
         ref UndoStep step = ref Remember(entry, UndoKind.Register);
         step.State = elements.Register;
@@ -402,6 +403,8 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
     public void SwapElements(KeyEntry source, KeyEntry destination)
     {
         Collection moved = source.Elements!;
+        source.Keep();
+        destination.Keep();
         _filling = -1;
         Swaps.EnsureCapacity(Swaps.Count + 1);
         Remember(source, UndoKind.Swapped).Change = moved.DigestSum;
@@ -616,6 +619,7 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
 
         _saved.Clear();
         _savedElements.Clear();
+        Payloads.Clear();
         _checkAt = HeapRoom.AskFrom;
         _filling = -1;
         _trimmed.Clear();
@@ -675,9 +679,10 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
     }
 
     /// <summary>Whether a value may be written into the bytes of the one that a record has.</summary>
-    private static bool Fits(in RecordState state, ReadOnlySpan<byte> payload) =>
+    private static bool Fits(in RecordState state, ReadOnlySpan<byte> payload, bool isBorrowed) =>
         state is { Cell: null, Payload: { } room } && payload.Length <= room.Length &&
-        room.Length <= Math.Min(OverwriteBytesMax, (payload.Length * 2) + 32) && !payload.Overlaps(room);
+        (isBorrowed ? room.Length <= 2 * KeyBlock.CompactBytesMax : room.Length <= Math.Min(OverwriteBytesMax, (payload.Length * 2) + 32)) &&
+        !payload.Overlaps(room);
 
     [MethodImpl(MethodImplOptions.NoInlining)]
     private void RememberElement(
@@ -829,7 +834,7 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
     {
         if (entry.Role != KeyRole.Retired)
         {
-            _sums.Toggle(StoredName.SpaceOf(entry.Name), entry.Partition, (ulong)entry.DigestSeed, change, Streamed);
+            _sums.Toggle(entry.Space, entry.Partition, (ulong)entry.DigestSeed, change, Streamed);
         }
     }
 

@@ -22,7 +22,7 @@ internal sealed class CallKeys(
     private int _absentUsed;
 
     /// <summary>Those that are read from their blocks.</summary>
-    public BlockReads Blocks { get; } = new();
+    public BlockReads Blocks { get; } = new(data.Types);
 
     /// <summary>Whether the running command leaves idle times and frequencies as they are.</summary>
     public bool NoTouch { get; set; }
@@ -134,19 +134,12 @@ internal sealed class CallKeys(
             entry = sinceFlush is null ? shard.Find(absent.Hash, stored) : sinceFlush.GetValueOrDefault(stored.ToArray());
             if (entry is null)
             {
-                entry = new KeyEntry(stored.ToArray(), absent.Hash, absent.Partition)
-                {
-                    IsUsed = true,
-                    IsUnwritten = true,
-                    LastUsedSeconds = (uint)(call.Now / 1000),
-                };
+                // A call with needs will be rolled back, and an entry in the table would say that the key is absent.
+                entry = sinceFlush is null && call.Needs.IsEmpty
+                    ? shard.Create(stored, absent.Hash)
+                    : new KeyEntry(stored.ToArray(), absent.Hash, absent.Partition) { IsUnwritten = true };
+                (entry.IsUsed, entry.LastUsedSeconds) = (true, (uint)(call.Now / 1000));
                 sinceFlush?.Add(entry.Name, entry);
-                if (sinceFlush is null && call.Needs.IsEmpty)
-                {
-                    shard.Add(entry);
-                }
-
-                // Else the call will be taken back, and an entry in the table would say that the key is absent.
             }
 
             absent.Entry = entry;
@@ -166,17 +159,7 @@ internal sealed class CallKeys(
     }
 
     /// <summary>See <see cref="KeyspaceCall.StoredNameOf"/>.</summary>
-    public byte[] StoredNameOf(Key key)
-    {
-        if (key.Handle is not KeyEntry entry)
-        {
-            return NameOf((AbsentKey)key.Handle, key).ToArray();
-        }
-
-        return Blocks.BlockOf(entry) is not 0 and uint block
-            ? KeyBlock.NameIn(data.ShardOf(entry.Partition).Blocks.At(block)).ToArray()
-            : entry.Name;
-    }
+    public byte[] StoredNameOf(Key key) => key.Handle is KeyEntry entry ? entry.Name : NameOf((AbsentKey)key.Handle, key).ToArray();
 
     /// <summary>See <see cref="KeyspaceCall.Touch"/>.</summary>
     public void Touch(Key key, long idleMilliseconds)
@@ -268,7 +251,7 @@ internal sealed class CallKeys(
 
             Hits++;
             ReportUse(key);
-            _glanced.StandFor(key.Hash, key.Partition, digestSeed: 0);
+            _glanced.StandFor(key.Hash, key.Partition);
             _glanced.Value = state;
             return _glanced;
         }
@@ -289,7 +272,7 @@ internal sealed class CallKeys(
     {
         uint block = slot.Place;
         Span<byte> bytes = shard.Blocks.At(block);
-        if (!call.IsReading || KeyBlock.DeadlineIn(bytes) <= call.Now || (call.Session is null && shard.Blocks.Form.IsDamaged(bytes)))
+        if (!call.IsReading || KeyBlock.DeadlineIn(bytes) <= call.Now || (call.Session is null && shard.Blocks.IsDamaged(block)))
         {
             return shard.Unpack(hash, slot);
         }

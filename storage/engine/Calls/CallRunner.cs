@@ -212,6 +212,7 @@ internal sealed class CallRunner(
             return waiting;
         }
 
+        using KeyPacking.Lending loans = data.Packing.BeginWrite(work.Writes ? mask : 0);
         Shard first = locks.First(mask);
         Dot dot = default;
         Moment now = context.Times.Read();
@@ -222,7 +223,6 @@ internal sealed class CallRunner(
                 return Refuse(refusal, writer, ticket);
             }
 
-            data.Packing.PackRecent(mask);
             bool grows = (work.Flags & CommandFlags.DenyOom) != 0 || (work.RunsCommands && !work.OnlyDeletes);
             if (waits.Backlog.IsExceeded && grows && waits.Backlog.Hold(ticket))
             {

@@ -41,7 +41,7 @@ internal sealed class ChangeCommit(KeyspaceData data, CausalContext context, Not
         SettleHidden(effects.Touched, call, mayEvict && cause != ChangeCause.Replay);
 
         Propagate?.Invoke(effects, cause, call);
-        if (data.Subscriptions is { } subscriptions && cause != ChangeCause.Upkeep)
+        if (data.Subscriptions is { } subscriptions && cause != ChangeCause.Upkeep && effects.Touched.Count > 0)
         {
             ChangeCauses causes = CauseForModules(cause, call);
             subscriptions.Note(effects.Touched, causes, skipsElementFollowers: true);
@@ -73,12 +73,12 @@ internal sealed class ChangeCommit(KeyspaceData data, CausalContext context, Not
 
             if (shard.Waiters.Count > 0)
             {
-                shard.Waiters.Offer(entry.Name, entry.IsCounted ? data.Types.TypeOf(entry) : null);
+                shard.Waiters.Offer(entry.NameSpan, entry.IsCounted ? data.Types.TypeOf(entry) : null);
             }
 
             if (cause == ChangeCause.Sweep)
             {
-                shard.Watches.ChangeExisting(entry.Name);
+                shard.Watches.ChangeExisting(entry.NameSpan);
                 continue;
             }
 
@@ -196,11 +196,11 @@ internal sealed class ChangeCommit(KeyspaceData data, CausalContext context, Not
     {
         if (!key.Entry.IsCounted && (key.Existed || call is null))
         {
-            shard.Watches.ChangeExisting(key.Entry.Name);
+            shard.Watches.ChangeExisting(key.Entry.NameSpan);
         }
         else if (cause != ChangeCause.Expiry)
         {
-            shard.Watches.Change(key.Entry.Name);
+            shard.Watches.Change(key.Entry.NameSpan);
         }
     }
 
@@ -223,7 +223,7 @@ internal sealed class ChangeCommit(KeyspaceData data, CausalContext context, Not
     {
         if (notifications.Observer.IsWatching)
         {
-            notifications.Observer.Changed(by: null, changed.ConvertAll(static key => key.Entry.Name));
+            notifications.Observer.Changed(by: null, changed.ConvertAll(static key => key.Entry.NameSpan.ToArray()));
         }
 
         if (cause == ChangeCause.Peer && (notifications.IncludesRemote || _peers.ReportsWrites))

@@ -186,7 +186,7 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
         long count = Flushes.AwaitsSweep(space) ? 0 : _presence.Count(_data, space).Keys;
         foreach (KeyEntry entry in _effects.Touched)
         {
-            if (!entry.IsHidden && _presence.IsHere(entry.Partition) && StoredName.SpaceOf(entry.Name) == space)
+            if (!entry.IsHidden && _presence.IsHere(entry.Partition) && entry.Space == space)
             {
                 count += (entry.IsClientKey ? 1 : 0) - (entry.IsCounted ? 1 : 0);
             }

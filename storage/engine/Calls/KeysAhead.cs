@@ -76,7 +76,7 @@ public ref struct KeysAhead
 
         foreach (ref Address key in keys)
         {
-            CacheLines.Fetch(key.Entry?.Name, lines: 1);
+            key.Entry?.FetchName();
             CacheLines.Fetch((object?)key.Entry?.Value.Payload ?? key.Entry?.Elements, lines: 3);
         }
 

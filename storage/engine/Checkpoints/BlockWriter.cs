@@ -113,8 +113,15 @@ internal sealed class BlockWriter(KeyRows rows)
                 continue;
             }
 
+            ulong hash = shard.Blocks.HashOf(slot.Place);
+            if (KeyBlock.HasRows(shard.Blocks.At(slot.Place)) && !shard.TryBundle(hash, slot))
+            {
+                entries.Add(shard.Unpack(hash, slot));
+                continue;
+            }
+
             Span<byte> block = shard.Blocks.At(slot.Place);
-            rows.WriteBlock(shard.Blocks.HashOf(block), block);
+            rows.WriteBlock(hash, block);
             KeyBlock.SetDeadlineStored(block, isStored: true);
             shard.SetBlockDirty(slot, isDirty: false);
             marks[at] = SlotMarks.Flushing;

@@ -49,11 +49,11 @@ internal sealed class Collection(KeyTypeCatalog types, ElementTree? tree = null)
     private int _dirtyRows;
     private long _pagedBytes;
     private ElementCounts _visible;
-    private byte[] _hand = [];
+    private byte[]? _hand;
     private StoredKeyFilter? _stored;
 
-    // The digest lacks the elements of this bundle until somebody asks for it.
-    private UnsummedBundle? _unsummed;
+    // While set, the digest is computed under this seed when somebody asks for it.
+    private long? _unsummed;
     private ulong _digestSum;
     private Stamp _oldest;
 
@@ -208,7 +208,7 @@ internal sealed class Collection(KeyTypeCatalog types, ElementTree? tree = null)
     /// <summary>Where walks over a paged collection need not read the store.</summary>
     public ResidentRanges ResidentRanges => _residentRanges ??= new ResidentRanges();
 
-    public long Cost => ObjectCost + Tree.Bytes + (_stored?.Bytes ?? 0) + (_runs?.Bytes ?? 0);
+    public long Cost => ObjectCost + Tree.Cost + (_stored?.Bytes ?? 0) + (_runs?.Bytes ?? 0);
 
     public bool IsVisible => _visible.Total > 0;
 
@@ -279,16 +279,42 @@ internal sealed class Collection(KeyTypeCatalog types, ElementTree? tree = null)
 
     /// <summary>A collection of the elements of an <see cref="ElementBundle"/>.</summary>
     /// <param name="types">Knows their kinds.</param>
-    /// <param name="elements">Expanded, or a view; taken over.</param>
+    /// <param name="elements">Rows or a view; taken over.</param>
     /// <param name="register">Its time to live.</param>
     /// <param name="hasCounters">See <see cref="HasCounters"/>.</param>
-    public static Collection Bundled(KeyTypeCatalog types, ElementTree elements, in RecordState register, bool hasCounters) => new(types, elements)
+    public static Collection Bundled(KeyTypeCatalog types, ElementTree elements, in RecordState register, bool hasCounters)
     {
-        _visible = elements.CountKinds(),
-        Register = register,
-        HasCounters = hasCounters,
-        IsBundled = true,
-    };
+        var bundled = new Collection(types, elements);
+        bundled.BeginBundled(register, hasCounters);
+        return bundled;
+    }
+
+    /// <summary>The same for a new collection whose tree has been opened.</summary>
+    public void BeginBundled(in RecordState register, bool hasCounters)
+    {
+        Tree.CountKinds(ref _visible);
+        (HasCounters, IsBundled) = (hasCounters, true);
+        if (!register.IsEmpty)
+        {
+            Register = register;
+        }
+    }
+
+    /// <summary>Becomes a new collection with an empty tree.</summary>
+    public void Reset(ElementTree empty)
+    {
+        if (Tree != empty)
+        {
+            Tree = empty;
+        }
+
+        (_residentRanges, _pins, _removed, _runs, _stored, _hand, Writing, Hidden, DamagedBundle, Restamp) = (null, null, null, null, null, null, null, null, null, null);
+        (_takenCount, _dirtyRows, _pagedBytes, _digestSum, ReadCost, StoredBytes, Generation, TrimVersion) = (0, 0, 0, 0, 0, 0, 0, 0);
+        (Scans, ObjectId, ReportedRows, PurgeDue, DigestSeed, NextDeadline) = (0, 0, 0, 0, 0, Cell.NoDeadline);
+        IsPaged = IsPurgePending = IsBundled = HasCounters = MayHide = false;
+        (_visible, _unsummed, _oldest, PendingCut) = (default, null, Stamp.Zero, null);
+        Register = default;
+    }
 
     /// <summary>Stands for a bundle that does not decode. It is paged and has one element that cannot be read, so that nobody takes
     /// the elements for deleted. Any delete empties it.</summary>
@@ -304,8 +330,17 @@ internal sealed class Collection(KeyTypeCatalog types, ElementTree? tree = null)
     /// <summary>Whether it has an element that makes its key one of a type.</summary>
     public bool HasContentOf(KeyType type) => CountOf(type.Kind.Tag) > 0 || type.Kinds.Any(kind => !kind.IsDependent && CountOf(kind.Tag) > 0);
 
-    /// <summary>Sets <see cref="DigestSum"/> to that of a register and a bundle, without decoding the bundle yet.</summary>
-    public void DeferDigest(ulong ofRegister, BundleReader bundle, long seed) => (_digestSum, _unsummed) = (ofRegister, new UnsummedBundle(bundle, seed));
+    /// <summary>Leaves <see cref="DigestSum"/> to be computed from all its records. Most writes never ask for it.</summary>
+    public void DeferDigest(long seed) => _unsummed = seed;
+
+    /// <summary>Computes a deferred digest now, before the collection grows.</summary>
+    public void CompleteDigest()
+    {
+        if (_unsummed is { } seed)
+        {
+            DigestSum = new RecordDigests(types).SumOf(this, seed);
+        }
+    }
 
     /// <summary>Changes <see cref="DigestSum"/> without reading it.</summary>
     public void ToggleDigest(ulong change) => _digestSum ^= change;
@@ -795,14 +830,6 @@ internal sealed class Collection(KeyTypeCatalog types, ElementTree? tree = null)
         }
     }
 
-    private void CompleteDigest()
-    {
-        if (_unsummed is { } unsummed)
-        {
-            DigestSum = _digestSum ^ new RecordDigests(types).SumOf(unsummed.Bundle, unsummed.Seed);
-        }
-    }
-
     private void NoteFlags(in RecordState state)
     {
         HasCounters |= state.IsCounter || state.Cell is { Slots.Count: > 0 };
@@ -857,6 +884,7 @@ internal sealed class Collection(KeyTypeCatalog types, ElementTree? tree = null)
             return;
         }
 
+        CompleteDigest();
         _oldest = Oldest;
         (IsPaged, _pagedBytes) = (true, 0);
         Tree.Unpack();
@@ -921,8 +949,6 @@ internal sealed class Collection(KeyTypeCatalog types, ElementTree? tree = null)
 
     private static ulong HashOf(ReadOnlySpan<byte> suffix) =>
         System.IO.Hashing.XxHash3.HashToUInt64(suffix) >> 1;
-
-    private sealed record UnsummedBundle(BundleReader Bundle, long Seed);
 }
 
 /// <summary>What a collection held before it was emptied, kept until the call commits.</summary>
@@ -944,13 +970,3 @@ internal sealed record CollectionContent(
     CollectionRuns? Runs,
     byte[]? DamagedBundle,
     (bool MayHide, Stamp? PendingCut, Stamp Oldest) Lives);
-
-/// <summary>Compares suffixes as bytes.</summary>
-internal sealed class SuffixComparer : IEqualityComparer<byte[]>
-{
-    public static SuffixComparer Instance { get; } = new();
-
-    public bool Equals(byte[]? x, byte[]? y) => x.AsSpan().SequenceEqual(y);
-
-    public int GetHashCode(byte[] obj) => (int)System.IO.Hashing.XxHash3.HashToUInt64(obj);
-}

@@ -132,7 +132,7 @@ internal static class ElementDraw
 
         public override bool Step() => false;
 
-        public override void Resume(byte[] removed)
+        public override void Resume(ReadOnlySpan<byte> removed)
         {
         }
     }

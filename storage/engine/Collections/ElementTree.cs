@@ -8,9 +8,9 @@ namespace Marekvs.Storage.Engine;
 /// so that position and rank are O(log n). Elements that hold only tombstones are kept but weigh nothing. Nodes of which
 /// little is left are joined with their neighbours, so that a tree most of which was taken out gives its memory back.
 /// <para>
-/// A few simple elements are no tree but one packed block. It becomes a tree when it has grown too large, or when a
-/// record comes in that a block cannot hold, and a block again once that is long over. A command on an off-heap key gets a view
-/// of its <see cref="ElementBundle"/> instead. That takes a few changes as an <see cref="EditedBundle"/>, and is expanded by more.
+/// A few hundred simple elements are no tree but <see cref="ElementRows"/>. They become a tree when they have grown too large, or when
+/// a record comes in that a row cannot hold, and rows again once that is long over. A key in an <see cref="ElementBundle"/> gets a view of
+/// that, which its first change expands.
 /// </para>
 /// </summary>
 internal sealed partial class ElementTree
@@ -31,53 +31,46 @@ internal sealed partial class ElementTree
     /// <summary>A tree that takes more memory is not encoded: its bundle would hardly be small.</summary>
     private const int EncodedBytesMax = 48 * 1024;
 
-    /// <summary>The bundle of fewer elements is about as long as their packed block.</summary>
+    /// <summary>The bundle of fewer elements is about as long as their rows.</summary>
     public const int MeasuredFrom = 16;
 
+    /// <summary>A tree of up to this many bytes is small enough to become rows again.</summary>
+    private const int PackedBytesMax = 512;
+
     private BundleReader? _view;
-    private byte[] _packed = PackedElements.Empty;
     private ElementNode? _root;
     private LeafRow _leaves = null!;
-
-    // The memory of the elements and the length of their bundle when they were last encoded or decoded.
-    private (int Tree, int Bundle) _measured;
 
     public ElementTree()
     {
     }
 
-    /// <summary>Takes a packed block over.</summary>
-    /// <param name="packed">The block.</param>
-    /// <param name="count">How many elements are in it.</param>
-    public ElementTree(byte[] packed, int count) => (_packed, Count) = (packed, count);
-
     /// <summary>Makes a view of a bundle.</summary>
-    public ElementTree(BundleReader bundle) => (_view, Count) = (bundle, bundle.Count);
+    public ElementTree(BundleReader bundle) => Open(bundle);
 
     public int Count { get; private set; }
+
+    /// <summary>The memory of the elements and the length of their bundle when they were last encoded or decoded.</summary>
+    public (int Tree, int Bundle) Measured { get; set; }
 
     /// <summary>Visible elements.</summary>
     public int Weight => _root is null ? Count : _root.Weight;
 
-    /// <summary>Whether the elements are in one block.</summary>
+    /// <summary>Whether the elements are in the <see cref="Rows"/>.</summary>
     public bool IsPacked => _root is null && _view is null;
 
-    /// <summary>That block, if there is one.</summary>
-    public ReadOnlySpan<byte> Packed => _packed;
-
-    /// <summary>The bundle of a view.</summary>
-    public BundleReader? View => _view;
+    public ElementRows Rows { get; } = new();
 
     public bool IsView => _view is not null;
 
-    /// <summary>The changes of a view, once there are some.</summary>
-    public EditedBundle? Edited { get; private set; }
+    /// <summary>The bundle of a view; otherwise empty.</summary>
+    public ReadOnlySpan<byte> ViewedBundle => _view is null ? [] : _view.Bundle;
 
-    /// <summary>The bundle of an unchanged view; otherwise empty.</summary>
-    public ReadOnlySpan<byte> ViewedBundle => _view is null || Edited is not null ? [] : _view.Bundle;
+    /// <summary>About how much memory the elements take, without the places and the free space of rows.</summary>
+    public long Bytes => _root is not null ? _leaves.Bytes : _view?.ExpandedBytes ?? Rows.ElementBytes;
 
-    /// <summary>About how much memory the elements take.</summary>
-    public long Bytes => _root is not null ? _leaves.Bytes : _view is null ? _packed.Length : Edited?.Bytes ?? _view.ExpandedBytes;
+    /// <summary>The same with those.</summary>
+    public long Cost => IsPacked ? Rows.Cost : Bytes;
 
     /// <summary>Whether the elements are few and simple enough for an <see cref="ElementBundle"/>.</summary>
     public bool CanEncode
@@ -85,7 +78,7 @@ internal sealed partial class ElementTree
         get
         {
             bool areFew = Count is > 0 and <= Limits.BundledRecordsMax && Bytes <= EncodedBytesMax;
-            ElementLeaf? leaf = areFew ? First().Leaf : null;
+            ElementLeaf? leaf = areFew && _root is not null ? First().Leaf : null;
             while (leaf is { PackedBytes: not null })
             {
                 leaf = leaf.Next;
@@ -105,13 +98,30 @@ internal sealed partial class ElementTree
         }
 
         long bytes = !ViewedBundle.IsEmpty ? ViewedBundle.Length
-            : IsPacked && Count < MeasuredFrom ? Bytes
-            : Math.Abs(Bytes - _measured.Tree) > _measured.Tree / 4 ? BundleWriter.Encode(types, this).Length
-            : _measured.Bundle * Bytes / _measured.Tree;
+            : IsPacked && Count < MeasuredFrom && Bytes <= 2 * PackedBytesMax ? Bytes
+            : Math.Abs(Bytes - Measured.Tree) > Measured.Tree / 4 ? BundleWriter.Encode(types, this).Length
+            : Measured.Bundle * Bytes / Measured.Tree;
         return bytes <= Limits.BundleBytesMax ? bytes : null;
     }
 
-    public void NoteBundleBytes(int length) => _measured = ((int)Bytes, length);
+    public void NoteBundleBytes(int length) => Measured = ((int)Bytes, length);
+
+    /// <inheritdoc cref="ElementRows.Reset"/>
+    public void Reset(byte[]? spare)
+    {
+        (_view, _root, _leaves, Count, Measured) = (null, null, null!, 0, default);
+        Rows.Reset(spare);
+    }
+
+    /// <summary>Makes an empty tree a view of a bundle.</summary>
+    public void Open(BundleReader bundle) => (_view, Count) = (bundle, bundle.Count);
+
+    /// <summary>Makes an empty tree work on the rows in a block.</summary>
+    public void Open(KeyBlocks blocks, uint block, int start, int length)
+    {
+        Rows.Open(blocks, block, start, length);
+        Count = Rows.Count;
+    }
 
     /// <summary>Where the element with a suffix is. When there is none it is not valid, and tells where to add it.
     /// </summary>
@@ -120,7 +130,7 @@ internal sealed partial class ElementTree
     {
         if (_root is not { } node)
         {
-            return Flat(_view is null ? PackedElements.Search(_packed, suffix) : SearchView(suffix));
+            return Flat(_view?.Search(suffix) ?? Rows.Search(suffix));
         }
 
         if (Count < FingersFrom)
@@ -155,7 +165,7 @@ internal sealed partial class ElementTree
         Invariant.That(at >= 0, "an element is added once");
         if (missed.Leaf is not { } leaf)
         {
-            return _view is null ? AddPacked(at, suffix, state, marks) : AddToView(at, suffix, state, marks);
+            return AddRow(at, suffix, state, marks);
         }
 
         if (leaf.IsFull)
@@ -183,22 +193,12 @@ internal sealed partial class ElementTree
     /// <param name="marks">What else is known of it from now on.</param>
     public void Replace(Position at, ReadOnlySpan<byte> suffix, in RecordState state, ElementMarks marks)
     {
-        if (_view is not null && CanEdit(suffix, state))
-        {
-            Edit(BeginEdit().Put(at.Index, replaced: 1, suffix, state, marks));
-            return;
-        }
-
         if (_root is null)
         {
-            if (_view is null && PackedElements.CanHold(suffix, state))
+            Expand();
+            if (_root is null && Rows.TryReplace(at.Index, suffix, state, marks))
             {
-                byte[] packed = PackedElements.Replace(_packed, at.Index, state, marks);
-                if (packed.Length <= PackedElements.BytesMax)
-                {
-                    _packed = packed;
-                    return;
-                }
+                return;
             }
 
             Unpack();
@@ -208,21 +208,33 @@ internal sealed partial class ElementTree
         at.Leaf!.Replace(at.Index, suffix, state, marks);
     }
 
-    /// <summary>Makes a packed block or a tree of a view.</summary>
+    /// <summary>Makes rows or a tree of a view.</summary>
     public void Expand()
     {
-        if (_view is null)
+        if (_view is not { } bundle)
         {
             return;
         }
 
-        ElementTree expanded = ElementBundle.Expand(this);
-        int bundleBytes = Edited is null ? _view.Bundle.Length : (int)(_measured.Bundle * Bytes / _measured.Tree);
-        (_view, Edited, _packed, _root, _leaves) = (null, null, expanded._packed, expanded._root, expanded._leaves);
-        NoteBundleBytes(bundleBytes);
+        (_view, Count) = (null, 0);
+        try
+        {
+            for (int row = 0; row < bundle.Count; row++)
+            {
+                Append(bundle.SuffixAt(row), bundle.BorrowStateAt(row), ElementMarks.None);
+            }
+        }
+        catch (OutOfMemoryException)
+        {
+            Reset(spare: null);
+            Open(bundle);
+            throw;
+        }
+
+        NoteBundleBytes(bundle.Bundle.Length);
     }
 
-    /// <summary>Makes a tree of a packed block or a view.</summary>
+    /// <summary>Makes a tree of rows or a view.</summary>
     public void Unpack()
     {
         Expand();
@@ -231,16 +243,17 @@ internal sealed partial class ElementTree
             return;
         }
 
-        byte[] packed = _packed;
-        _packed = PackedElements.Empty;
-        _leaves = new LeafRow();
-        _root = new ElementLeaf(_leaves, packed.Length + (packed.Length / 4));
-        Count = 0;
-        for (int at = PackedElements.First; at < packed.Length; at = PackedElements.Next(packed, at))
+        // Built aside, since there may be no memory for it.
+        var leaves = new LeafRow();
+        var tree = new ElementTree { _leaves = leaves, _root = new ElementLeaf(leaves, Rows.RoomyLength * Math.Min(Count, ElementNode.Fanout) / Math.Max(Count, 1)) };
+        byte[] payload = Count == 0 ? [] : new byte[PackedElements.ElementBytesMax];
+        for (Position at = First(); at.IsValid; at = at.Next())
         {
-            Add(PackedElements.SuffixAt(packed, at), PackedElements.StateAt(packed, at), PackedElements.MarksAt(packed, at));
+            tree.Append(at.SuffixBytes, at.ReadState(payload), at.Marks);
         }
 
+        (_root, _leaves) = (tree._root!, leaves);
+        Rows.Reset(spare: null);
         _root.Index();
     }
 
@@ -251,28 +264,21 @@ internal sealed partial class ElementTree
         _leaves.Restamp = restamp;
     }
 
-    /// <summary>Makes a block of a tree whose elements would fill half of one at most, so that what grows and shrinks
-    /// does not change its form each time.</summary>
+    /// <summary>Makes rows of a tree. It has to be far below their limit, so that what grows and shrinks does not change its form each time.</summary>
     public bool TryPack()
     {
-        if (_root is not ElementLeaf { PackedBytes: <= PackedElements.BytesMax / 2 })
+        if (_root is not ElementLeaf { PackedBytes: <= PackedBytesMax })
         {
             return false;
         }
 
-        byte[] packed = PackedElements.Empty;
+        Rows.Reset(spare: null);
         for (Position at = First(); at.IsValid; at = at.Next())
         {
-            packed = PackedElements.Insert(packed, packed.Length, at.SuffixBytes, at.State, at.Marks);
+            Invariant.That(Rows.TryInsert(Rows.Count, at.SuffixBytes, at.State, at.Marks), "rows hold what a small leaf does");
         }
 
-        if (packed.Length > PackedElements.BytesMax)
-        {
-            // The first dot lies far from all others.
-            return false;
-        }
-
-        (_packed, _root, _leaves) = (packed, null, null!);
+        (_root, _leaves) = (null, null!);
         return true;
     }
 
@@ -329,21 +335,16 @@ internal sealed partial class ElementTree
     /// <param name="at">Where it is.</param>
     public void Remove(Position at)
     {
-        if (Edited is { IsOutgrown: true })
+        if (_view is not null)
         {
             Expand();
-            at = Find(at.SuffixBytes);
-        }
-        else if (_view is not null)
-        {
-            Edit(BeginEdit().Remove(at.Index));
-            return;
+            at = Select(at.Index);
         }
 
         Count--;
         if (_root is null)
         {
-            _packed = PackedElements.Remove(_packed, at.Index);
+            Rows.RemoveAt(at.Index);
             return;
         }
 
@@ -360,29 +361,25 @@ internal sealed partial class ElementTree
         }
     }
 
-    /// <summary>Counts the elements of each kind; all are visible, and a view is unchanged.</summary>
-    public ElementCounts CountKinds()
+    /// <summary>Adds the elements of each kind to counts. They are rows or a view.</summary>
+    public void CountKinds(ref ElementCounts counts)
     {
-        ElementCounts counts = default;
-        for (Position at = First(); at.IsValid;)
+        for (int row = 0, end; row < Count; row = end)
         {
-            int run = _view?.EndOfKindAt(at.Index) - at.Index ?? 1;
-            counts.Add(at.Tag, run);
-            at = _view is null ? at.Next() : PositionAt(at.Index + run);
+            end = _view?.EndOfKindAt(row) ?? Rows.EndOfKindAt(row);
+            counts.Add(Flat(row).Tag, end - row);
         }
-
-        return counts;
     }
 
     /// <summary>Visible elements before a suffix.</summary>
     public int Rank(ReadOnlySpan<byte> suffix)
     {
+        Position found = Find(suffix);
         if (_root is null)
         {
-            return _view is not null && SearchView(suffix) is int row ? Math.Max(row, ~row) : PackedElements.CountBefore(_packed, suffix);
+            return Math.Max(found.Index, ~found.Index);
         }
 
-        Position found = Find(suffix);
         int rank = found.Leaf!.Rank(found.IsValid ? found.Index : ~found.Index);
         for (ElementNode node = found.Leaf; node.Parent is { } parent; node = parent)
         {
@@ -426,7 +423,7 @@ internal sealed partial class ElementTree
 
         if (_root is null)
         {
-            return Flat(_view is null ? PackedElements.Select(_packed, index) : index);
+            return Flat(index);
         }
 
         ElementNode node = _root;
@@ -463,7 +460,7 @@ internal sealed partial class ElementTree
     {
         if (_root is null)
         {
-            return PositionAt(_view is null ? PackedElements.First : 0);
+            return PositionAt(0);
         }
 
         ElementNode node = _root;
@@ -491,7 +488,7 @@ internal sealed partial class ElementTree
     {
         if (_root is null)
         {
-            return Flat(FlatEnd).Previous();
+            return Flat(Count).Previous();
         }
 
         ElementNode node = _root;
@@ -503,54 +500,26 @@ internal sealed partial class ElementTree
         return node.Count == 0 ? default : new Position((ElementLeaf)node, node.Count - 1);
     }
 
-    private int FlatEnd => _view is null ? _packed.Length : Count;
+    /// <summary>One of the rows, or a row of the bundle.</summary>
+    private Position Flat(int row) => _view is null ? new Position(Rows, row) : new Position(_view, row);
 
-    /// <summary>A place in the one block, or a row of the bundle.</summary>
-    private Position Flat(int place) =>
-        _view is null ? new Position(_packed, place) : Edited is null ? new Position(_view, place) : new Position(Edited, place);
+    private Position PositionAt(int row) => row < Count ? Flat(row) : default;
 
-    private Position PositionAt(int place) => place < FlatEnd ? Flat(place) : default;
+    /// <summary>Adds an element behind all others.</summary>
+    private void Append(ReadOnlySpan<byte> suffix, in RecordState state, ElementMarks marks) =>
+        Add(_root is null ? Flat(~Count) : Last().Leaf is { } leaf ? new Position(leaf, ~leaf.Count) : Find(suffix), suffix, state, marks);
 
-    private int SearchView(ReadOnlySpan<byte> suffix) => Edited?.Search(suffix) ?? _view!.Search(suffix);
-
-    private EditedBundle BeginEdit()
+    private Position AddRow(int row, ReadOnlySpan<byte> suffix, in RecordState state, ElementMarks marks)
     {
-        if (Edited is null)
+        Expand();
+        if (_root is null && Rows.TryInsert(row, suffix, state, marks))
         {
-            NoteBundleBytes(_view!.Bundle.Length);
+            Count++;
+            return new Position(Rows, row);
         }
 
-        return Edited ?? new EditedBundle(_view!);
-    }
-
-    private void Edit(EditedBundle edited) => (Edited, Count) = (edited, edited.Count);
-
-    private Position AddToView(int row, ReadOnlySpan<byte> suffix, in RecordState state, ElementMarks marks)
-    {
-        if (!CanEdit(suffix, state))
-        {
-            Expand();
-            return Add(suffix, state, marks);
-        }
-
-        Edit(BeginEdit().Put(row, replaced: 0, suffix, state, marks));
-        return Flat(row);
-    }
-
-    private bool CanEdit(ReadOnlySpan<byte> suffix, in RecordState state) => Edited?.IsOutgrown != true && PackedElements.CanHold(suffix, state);
-
-    private Position AddPacked(int place, ReadOnlySpan<byte> suffix, in RecordState state, ElementMarks marks)
-    {
-        if (!PackedElements.CanHold(suffix, state) ||
-            _packed.Length + PackedElements.SizeOf(_packed, suffix, state) > PackedElements.BytesMax)
-        {
-            Unpack();
-            return Add(suffix, state, marks);
-        }
-
-        _packed = PackedElements.Insert(_packed, place, suffix, state, marks);
-        Count++;
-        return new Position(_packed, place);
+        Unpack();
+        return Add(suffix, state, marks);
     }
 
     /// <summary>Sees to it that a node has a parent with room for another child.</summary>

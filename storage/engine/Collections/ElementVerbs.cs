@@ -103,7 +103,8 @@ internal sealed class ElementVerbs(
         {
             Stamp inserted = deltas.TakeInserted(entry, kind, old);
             deltas.PutPlain(entry, kind, element, payload, deadline, inserted);
-            state = deltas.Plain(payload.ToArray(), deadline, inserted);
+            state = deltas.Plain(deadline, inserted);
+            effects.Payloads.Fill(ref state, suffix, payload);
         }
         else
         {
@@ -133,7 +134,8 @@ internal sealed class ElementVerbs(
     public bool Remove(KeyEntry entry, RecordKind kind, ReadOnlySpan<byte> element, Stamp? finalSince = null)
     {
         ReadOnlySpan<byte> suffix = Suffix(kind, element);
-        RecordState old = Get(entry, suffix, out ElementTree.Position at);
+        ElementTree.Position at = Find(entry, suffix);
+        RecordState old = effects.Payloads.Read(at);
         if (!old.IsVisible)
         {
             return false;
@@ -160,9 +162,9 @@ internal sealed class ElementVerbs(
     public void RemoveAt(KeyEntry entry, RecordKind kind, RecordCursor walk)
     {
         Collection elements = entry.Elements!;
-        byte[] suffix = walk.Suffix;
-        RecordState old = walk.State;
+        ReadOnlySpan<byte> suffix = walk.SuffixBytes;
         ElementTree.Position at = elements.Tree.Find(suffix);
+        RecordState old = at.IsValid && !elements.IsPaged ? effects.Payloads.Read(at) : walk.State;
         if (!elements.Knows(at, suffix))
         {
             at = elements.Load(suffix, old);
@@ -492,7 +494,7 @@ internal sealed class ElementVerbs(
         }
 
         deltas.RenewStamp(old);
-        RecordState head = deltas.Plain([], Cell.NoDeadline, deltas.TakeInserted(entry, kind, old));
+        RecordState head = deltas.Plain(Cell.NoDeadline, deltas.TakeInserted(entry, kind, old));
         if (!effects.TryOverwriteElement(entry, at.SuffixBytes, at, head, payload))
         {
             return false;
@@ -513,7 +515,9 @@ internal sealed class ElementVerbs(
     {
         deltas.RenewStamp(default);
         deltas.PutPlain(entry, kind, element, payload, deadline);
-        effects.AddElement(entry, suffix, deltas.Plain(payload.ToArray(), deadline));
+        RecordState state = deltas.Plain(deadline);
+        effects.Payloads.Fill(ref state, suffix, payload);
+        effects.AddElement(entry, suffix, state);
     }
 
     /// <summary>The key goes with its last element, and its time to live with it, unless that hides an ended life.</summary>
@@ -576,7 +580,7 @@ internal sealed class ElementVerbs(
         ref ElementTree.Position at,
         bool isReplaced)
     {
-        RecordState old = at.IsValid ? at.State : default;
+        RecordState old = effects.Payloads.Read(at);
         if (!old.IsVisible || call.IsSeen(old))
         {
             return old;

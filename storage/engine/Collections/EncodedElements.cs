@@ -7,7 +7,7 @@ namespace Marekvs.Storage.Engine;
 /// would be seven objects and 600 bytes.</summary>
 internal static class EncodedElements
 {
-    // Together they keep an element within half of PackedElements.BytesMax.
+    // Together they keep an element within PackedElements.ElementBytesMax.
     private const int SlotsMax = 3;
     private const int SuffixAndPayloadBytesMax = 200;
 

@@ -22,7 +22,7 @@ internal static class FoldedElements
     /// <returns>Null when less than a quarter would be saved.</returns>
     public static byte[]? TryFold(ReadOnlySpan<byte> block, ReadOnlySpan<ushort> places)
     {
-        Span<byte> folded = stackalloc byte[block.Length + PackedElements.BytesMax];
+        Span<byte> folded = stackalloc byte[block.Length + (2 * PackedElements.ElementBytesMax)];
         int length = places[1];
         block[..length].CopyTo(folded);
         for (int i = 1; i < places.Length; i++)

@@ -7,8 +7,8 @@ using Marekvs.Abstractions.Records;
 namespace Marekvs.Storage.Engine;
 
 /// <summary>
-/// The elements of a small collection while it is being changed: one array, in the order of their suffixes. As objects, five fields
-/// of a session would take ten times as much, and the garbage collector would have to look at each.
+/// The encoding of elements in <see cref="ElementRows"/> and in an <see cref="ElementLeaf"/>. As objects, five fields of a session would
+/// take ten times as much, and the garbage collector would have to look at each.
 /// <code>
 /// block:    stamp u64 | origin u32 | elements
 /// element:  marks u8 | suffix length varint | content length varint | suffix | content
@@ -22,13 +22,13 @@ namespace Marekvs.Storage.Engine;
 /// The stamp and the origin of a block are those of the first dot that came in; they are zero before. So what one node
 /// wrote within a short time takes a few bytes an element.
 /// </summary>
-/// <remarks>Each change of an element makes a new block, so whoever still reads an old value, or walks, is not
-/// disturbed. Only a record as long as the one before is written into its place, when nobody reads that any more: old
-/// memory would else refer to new after each write, and every young collection would have to look at it.</remarks>
 internal static class PackedElements
 {
-    /// <summary>Bytes that a block may have: a search reads half of it, a change copies it.</summary>
-    public const int BytesMax = 1024;
+    /// <summary>Bytes that the suffix and the payload of an element may have together.</summary>
+    public const int ElementBytesMax = 512;
+
+    /// <summary>Where the first element of a block can be.</summary>
+    public const int First = HeaderBytes;
 
     private const int StampBytes = sizeof(ulong);
     private const int HeaderBytes = StampBytes + sizeof(uint);
@@ -54,71 +54,10 @@ internal static class PackedElements
     public static bool CanHold(ReadOnlySpan<byte> suffix, in RecordState state) =>
         state.Cell is null && !state.IsEmpty && state.Deadline == Cell.NoDeadline &&
         (IsDerived(state) || state.Stamp != Stamp.Zero) &&
-        suffix.Length + Math.Max(0, state.Length) <= BytesMax / 2;
-
-    /// <summary>Where the first element is, or the end.</summary>
-    public static int First => HeaderBytes;
+        suffix.Length + Math.Max(0, state.Length) <= ElementBytesMax;
 
     /// <summary>Where the element behind another is, or the end.</summary>
     public static int Next(ReadOnlySpan<byte> block, int at) => Read(block, at).End;
-
-    /// <summary>Where the element before another is, or before the end; -1 when there is none.</summary>
-    public static int Previous(ReadOnlySpan<byte> block, int at)
-    {
-        int previous = -1;
-        for (int i = HeaderBytes; i < at; i = Next(block, i))
-        {
-            previous = i;
-        }
-
-        return previous;
-    }
-
-    /// <summary>Looks for a suffix.</summary>
-    /// <returns>Where it is, or the complement of where it would be.</returns>
-    public static int Search(ReadOnlySpan<byte> block, ReadOnlySpan<byte> suffix)
-    {
-        int at = HeaderBytes;
-        while (at < block.Length)
-        {
-            Frame frame = Read(block, at);
-            int order = suffix.SequenceCompareTo(block[frame.Suffix..frame.Content]);
-            if (order <= 0)
-            {
-                return order == 0 ? at : ~at;
-            }
-
-            at = frame.End;
-        }
-
-        return ~at;
-    }
-
-    /// <summary>How many elements lie before a suffix.</summary>
-    public static int CountBefore(ReadOnlySpan<byte> block, ReadOnlySpan<byte> suffix)
-    {
-        int found = Search(block, suffix);
-        int end = found < 0 ? ~found : found;
-        int count = 0;
-        for (int at = HeaderBytes; at < end; at = Next(block, at))
-        {
-            count++;
-        }
-
-        return count;
-    }
-
-    /// <summary>Where the element at an index is.</summary>
-    public static int Select(ReadOnlySpan<byte> block, int index)
-    {
-        int at = HeaderBytes;
-        for (int i = 0; i < index; i++)
-        {
-            at = Next(block, at);
-        }
-
-        return at;
-    }
 
     /// <summary>The suffix of an element.</summary>
     public static ReadOnlySpan<byte> SuffixAt(ReadOnlySpan<byte> block, int at)
@@ -131,8 +70,6 @@ internal static class PackedElements
 
     public static void SetMarks(Span<byte> block, int at, ElementMarks marks) =>
         block[at] = (byte)((block[at] & ~MarkBits) | (byte)marks);
-
-    public static bool IsCounterAt(ReadOnlySpan<byte> block, int at) => (Form)(block[at] & FormBits) == Form.Counter;
 
     /// <summary>What an element has besides its suffix.</summary>
     public static ReadOnlySpan<byte> ContentAt(ReadOnlySpan<byte> block, int at)
@@ -252,35 +189,9 @@ internal static class PackedElements
         writer.WriteBytes(block[at..Next(block, at)]);
     }
 
-    /// <summary>A block with one element more.</summary>
-    /// <param name="block">The block.</param>
-    /// <param name="at">Where the element is to be.</param>
-    /// <param name="suffix">Its suffix.</param>
-    /// <param name="state">Its record, which a block can hold.</param>
-    /// <param name="marks">What else is known of it.</param>
-    public static byte[] Insert(
-        ReadOnlySpan<byte> block, int at, ReadOnlySpan<byte> suffix, in RecordState state, ElementMarks marks) =>
-        Splice(block, at, at, suffix, state, marks);
-
-    /// <summary>A block in which an element has another record.</summary>
-    public static byte[] Replace(
-        ReadOnlySpan<byte> block, int at, in RecordState state, ElementMarks marks) =>
-        Splice(block, at, Next(block, at), SuffixAt(block, at), state, marks);
-
-    /// <summary>A block without an element.</summary>
-    public static byte[] Remove(ReadOnlySpan<byte> block, int at)
-    {
-        int end = Next(block, at);
-        if (at == HeaderBytes && end == block.Length)
-        {
-            return Empty;
-        }
-
-        byte[] left = GC.AllocateUninitializedArray<byte>(block.Length - (end - at));
-        block[..at].CopyTo(left);
-        block[end..].CopyTo(left.AsSpan(at));
-        return left;
-    }
+    /// <summary>An upper bound of <see cref="SizeOf(ReadOnlySpan{byte}, ReadOnlySpan{byte}, in RecordState)"/> for any block.</summary>
+    public static int SizeAtMost(ReadOnlySpan<byte> suffix, in RecordState state) =>
+        5 + suffix.Length + sizeof(uint) + (2 * VarintBytesMax) + (state.IsCounter ? VarintBytesMax : state.Length);
 
     /// <summary>What an element would take in a block.</summary>
     public static int SizeOf(ReadOnlySpan<byte> block, ReadOnlySpan<byte> suffix, in RecordState state) =>
@@ -297,7 +208,8 @@ internal static class PackedElements
     }
 
     /// <summary>Writes an element to where a block has room for it.</summary>
-    public static void Put(Span<byte> block, int at, ReadOnlySpan<byte> suffix, in RecordState state, ElementMarks marks)
+    /// <returns>Where it ends.</returns>
+    public static int Put(Span<byte> block, int at, ReadOnlySpan<byte> suffix, in RecordState state, ElementMarks marks)
     {
         Dot based = BaseFor(block, state);
         BinaryPrimitives.WriteUInt64LittleEndian(block, based.Stamp.Value);
@@ -307,7 +219,7 @@ internal static class PackedElements
         WriteFrame(block, ref at, (byte)((byte)marks | (byte)form | (isForeign ? ForeignBit : 0)), suffix, SizeOfContent(based, state));
         if (form == Form.Derived)
         {
-            return;
+            return at;
         }
 
         WriteSigned(block, ref at, (long)(state.Stamp.Value - based.Stamp.Value));
@@ -319,6 +231,7 @@ internal static class PackedElements
 
         WriteNumbers(block, ref at, form, based.Stamp.Value, state);
         state.Visible.CopyTo(block[at..]);
+        return at + state.Visible.Length;
     }
 
     /// <summary>Writes what precedes an element's content.</summary>
@@ -346,17 +259,6 @@ internal static class PackedElements
         {
             WriteSigned(to, ref at, state.Total);
         }
-    }
-
-    private static byte[] Splice(
-        ReadOnlySpan<byte> block, int from, int to, ReadOnlySpan<byte> suffix, in RecordState state, ElementMarks marks)
-    {
-        int size = SizeOf(block, suffix, state);
-        byte[] changed = GC.AllocateUninitializedArray<byte>(block.Length - (to - from) + size);
-        block[..from].CopyTo(changed);
-        Put(changed, from, suffix, state, marks);
-        block[to..].CopyTo(changed.AsSpan(from + size));
-        return changed;
     }
 
     /// <summary>The dot of a block once it holds a record.</summary>

@@ -49,7 +49,7 @@ internal sealed class InsertionCursor(ICursorContext? call) : RecordCursor(call!
             if (at.IsVisible)
             {
                 Add(at, at.Inserted.Value);
-                bytesAtMost += at.IsPacked ? PackedElements.BytesMax / 2 : at.Length;
+                bytesAtMost += at.IsPacked ? PackedElements.ElementBytesMax : at.Length;
             }
         }
 
@@ -86,7 +86,7 @@ internal sealed class InsertionCursor(ICursorContext? call) : RecordCursor(call!
         }
     }
 
-    public override void Resume(byte[] removed) => throw new InvariantException("a walk in insertion order only reads");
+    public override void Resume(ReadOnlySpan<byte> removed) => throw new InvariantException("a walk in insertion order only reads");
 
     public override bool Step()
     {

@@ -110,7 +110,7 @@ internal sealed class PagedCursor : RecordCursor
         return page;
     }
 
-    public override void Resume(byte[] removed) => Seek(_reverse ? removed : [.. removed, 0]);
+    public override void Resume(ReadOnlySpan<byte> removed) => Seek(_reverse ? [.. removed] : [.. removed, 0]);
 
     public override void Retain() => _call.Pages.Retain(_entry.Elements!, _suffix, _state);
 

@@ -28,12 +28,15 @@ internal abstract class RecordCursor(ICursorContext call, RecordKind? kind) : El
     /// <summary>Tag and name of the current element.</summary>
     public abstract byte[] Suffix { get; }
 
+    /// <summary>The same, to be read at once.</summary>
+    public virtual ReadOnlySpan<byte> SuffixBytes => Suffix;
+
     /// <summary>The current record.</summary>
     public abstract ref readonly RecordState State { get; }
 
     /// <summary>Gets over a removal of the current record.</summary>
     /// <param name="removed">Its suffix.</param>
-    public abstract void Resume(byte[] removed);
+    public abstract void Resume(ReadOnlySpan<byte> removed);
 
     /// <summary>Goes to the next record, whether or not readers see it.</summary>
     public abstract bool Step();

@@ -13,7 +13,7 @@ internal sealed class SkippingCursor(
 
     public override ref readonly RecordState State => ref _walk.State;
 
-    public override void Resume(byte[] removed) => _walk.Resume(removed);
+    public override void Resume(ReadOnlySpan<byte> removed) => _walk.Resume(removed);
 
     public override bool Step()
     {

@@ -1,3 +1,4 @@
+using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
 
 namespace Marekvs.Storage.Engine;
@@ -5,12 +6,13 @@ namespace Marekvs.Storage.Engine;
 /// <summary>Walks a resident collection; used for one walk after the other.</summary>
 internal sealed class TreeCursor(ICursorContext call) : RecordCursor(call, kind: null)
 {
+    // The suffix of the current element if it was removed, or empty.
+    private readonly RecordWriter _removed = new(32);
     private Collection? _elements;
     private byte _tag;
     private bool _reverse;
     private ElementTree.Position _next;
     private ElementTree.Position _current;
-    private byte[]? _removed;
     private RecordState _unpacked;
 
     public override ReadOnlySpan<byte> Element => _current.NameOf(Kind);
@@ -20,6 +22,8 @@ internal sealed class TreeCursor(ICursorContext call) : RecordCursor(call, kind:
     public override ElementValue Value => _current.ToValue();
 
     public override byte[] Suffix => _current.Suffix;
+
+    public override ReadOnlySpan<byte> SuffixBytes => _current.SuffixBytes;
 
     public override ref readonly RecordState State
     {
@@ -43,20 +47,21 @@ internal sealed class TreeCursor(ICursorContext call) : RecordCursor(call, kind:
     public void Open(Collection? elements, RecordKind? kind, byte tag, ElementTree.Position first, bool reverse)
     {
         (_elements, Kind, _tag, _next, _reverse) = (elements, kind, tag, first, reverse);
-        (_current, _removed, _unpacked) = (default, null, default);
+        (_current, _unpacked) = (default, default);
+        _removed.Clear();
     }
 
     /// <summary>Lets go of what it walked through.</summary>
     public void Close() => Open(null, null, tag: 0, default, reverse: false);
 
-    public override void Resume(byte[] removed) => _removed = removed;
+    public override void Resume(ReadOnlySpan<byte> removed) => _removed.WriteBytes(removed);
 
     public override bool Step()
     {
-        if (_removed is not null)
+        if (_removed.Length > 0)
         {
-            _next = _reverse ? _elements!.Tree.SeekBefore(_removed) : _elements!.Tree.Seek(_removed);
-            _removed = null;
+            _next = _reverse ? _elements!.Tree.SeekBefore(_removed.Written) : _elements!.Tree.Seek(_removed.Written);
+            _removed.Clear();
         }
 
         if (!_next.IsValid || _next.Tag != _tag)

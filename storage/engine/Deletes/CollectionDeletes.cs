@@ -44,11 +44,7 @@ internal sealed class CollectionDeletes(EngineCall call, KeyspaceData data, Caus
 
         bool sparesAnchors = isTrim || context.Cluster.IsAlone || entry.IsHidden;
         Stamp anchorsSince = sparesAnchors ? Stamp.Zero : Anchors.OldestIn(data.Types, elements);
-        if (needsResets && !retires && isTidy && elements is { IsPaged: false, Tree.IsPacked: true })
-        {
-            ResetCounters(entry);
-        }
-        else if (namesEarly || (needsResets && !retires))
+        if (namesEarly || (needsResets && !retires))
         {
             RemoveByName(entry, all, onlyCounters: !namesEarly);
         }
@@ -130,27 +126,6 @@ internal sealed class CollectionDeletes(EngineCall call, KeyspaceData data, Caus
         }
 
         return call.Needs.IsEmpty;
-    }
-
-    /// <summary>The same as <see cref="RemoveByName"/> for one block that is about to be emptied: nothing is copied.</summary>
-    private void ResetCounters(KeyEntry entry)
-    {
-        ReadOnlySpan<byte> block = entry.Elements!.Tree.Packed;
-        for (int at = PackedElements.First; at < block.Length; at = PackedElements.Next(block, at))
-        {
-            if (!PackedElements.IsCounterAt(block, at))
-            {
-                continue;
-            }
-
-            ReadOnlySpan<byte> suffix = PackedElements.SuffixAt(block, at);
-            RecordKind kind = data.Types.KindOf(suffix[0])!;
-            RecordState left = deltas.Remove(entry, kind, ElementSuffix.NameIn(kind, suffix), PackedElements.StateAt(block, at));
-            if (!left.IsEmpty)
-            {
-                Effects.SetElement(entry, suffix, left);
-            }
-        }
     }
 
     private void RemoveByName(KeyEntry entry, IEnumerable<StoredElement> all, bool onlyCounters)

@@ -130,7 +130,7 @@ internal sealed class KeyLedger(UsageMarks marks, GrowthAllowance allowance, Key
 
     private ref LedgerRow RowOf(KeyEntry entry) => ref this[entry.Partition].Find(entry.Hash);
 
-    private LedgerTable TableOf(KeyEntry entry) => this[entry.Partition].TableOf(StoredName.SpaceOf(entry.Name));
+    private LedgerTable TableOf(KeyEntry entry) => this[entry.Partition].TableOf(entry.Space);
 
     /// <summary>The size of a collection in memory depends on how it was written.</summary>
     private LedgerRow NewRow(KeyEntry entry, uint mark, bool isFromStore) => new(

@@ -10,7 +10,7 @@ internal static class KeySizes
     /// <param name="entry">The key.</param>
     /// <param name="isFromStore">Whether it has just been read. Its size is then the same whether or not it is paged.</param>
     public static long Of(KeyTypeCatalog types, KeyEntry entry, bool isFromStore = false) =>
-        KeyOverhead + entry.Name.Length + entry.Value.Length + SizeOf(types, entry.Elements, isFromStore);
+        KeyOverhead + entry.NameSpan.Length + entry.Value.Length + SizeOf(types, entry.Elements, isFromStore);
 
     private static long SizeOf(KeyTypeCatalog types, Collection? elements, bool isFromStore) => elements switch
     {

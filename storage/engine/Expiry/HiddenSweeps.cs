@@ -19,6 +19,7 @@ internal sealed class HiddenSweeps(JobWorker worker)
     public ICallObstacle Add(KeyEntry entry, bool endsLife = false)
     {
         Request? request;
+        entry.Keep();
         lock (_lock)
         {
             if (!_requests.TryGetValue(entry, out request))

@@ -1,4 +1,5 @@
 using Marekvs.Abstractions;
+using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
 
 namespace Marekvs.Storage.Engine;
@@ -161,7 +162,14 @@ internal sealed class Reaper(
 
         bool isDue = shard.BlockDeadlines.TryTakeDue(now, out ulong hash);
         KeySlot slot = isDue ? shard.Table.Locate(hash) : default;
-        entry = slot.Block != 0 && KeyBlock.DeadlineIn(shard.Blocks.At(slot.Block)) <= now ? shard.Unpack(hash, slot) : null;
+        long deadline = slot.Block == 0 ? Cell.NoDeadline : KeyBlock.DeadlineIn(shard.Blocks.At(slot.Block));
+        entry = deadline <= now ? shard.Unpack(hash, slot) : null;
+        if (entry is null && deadline != Cell.NoDeadline && deadline != KeyBlock.StoredDeadlineIn(shard.Blocks.At(slot.Block)))
+        {
+            // The key was renewed.
+            shard.BlockDeadlines.Add(hash, deadline);
+        }
+
         return isDue;
     }
 

@@ -153,7 +153,7 @@ internal sealed class ChangePump(
     {
         IEnumerable<ChangeNotice> changed = !delivery.IsScan ? delivery.Keys.Select(key => Describe(key.Key, key.Value) with { Elements = delivery.Elements?.GetValueOrDefault(key.Key)?.Names })
             : subscriptions.IsFollowed(slice.Partition) && subscription.Follows(slice.Space)
-            ? reads.ListKeys(slice.Space, slice.Partition, subscription.Kind).Where(subscription.Follows).Select(static name => Describe(name, ChangeCauses.Scan))
+            ? reads.ListKeys(slice.Space, slice.Partition, subscription.Kind).Where(name => subscription.Follows(name)).Select(static name => Describe(name, ChangeCauses.Scan))
             : [];
         bool isFirst = true;
         foreach (ChangeNotice[] part in changed.Chunk(Limits.ChangeBatchKeys).DefaultIfEmpty([]))

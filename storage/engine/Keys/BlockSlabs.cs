@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using Marekvs.Abstractions;
 
@@ -16,7 +17,7 @@ namespace Marekvs.Storage.Engine;
 internal sealed unsafe class BlockSlabs
 {
     /// <summary>The largest block.</summary>
-    public const int BlockBytesMax = 4096;
+    public const int BlockBytesMax = 16 * 1024;
 
     private const int SlabBits = 20;
     private const int SlabBytes = 1 << SlabBits;
@@ -24,11 +25,14 @@ internal sealed unsafe class BlockSlabs
     private const int PlaceBits = SlabBits - UnitBits;
     private const int SlabsMax = 1 << (32 - PlaceBits);
 
-    /// <summary>Sizes up to here are a unit apart, larger ones <see cref="CoarseBytes"/>.</summary>
+    /// <summary>Sizes up to here are a unit apart, then <see cref="CoarseBytes"/>, and then <see cref="LargeBytes"/>.</summary>
     private const int FineBytesMax = 512;
     private const int CoarseBytes = 64;
+    private const int CoarseBytesMax = 4096;
+    private const int LargeBytes = 1024;
     private const int FineSizes = (FineBytesMax >> UnitBits) + 1;
-    private const int Sizes = FineSizes + ((BlockBytesMax - FineBytesMax) / CoarseBytes);
+    private const int CoarseSizes = FineSizes + ((CoarseBytesMax - FineBytesMax) / CoarseBytes);
+    private const int Sizes = CoarseSizes + ((BlockBytesMax - CoarseBytesMax) / LargeBytes);
     private const int LeastBytes = 16;
 
     /// <summary>Memory is noted as used in steps of so many bytes.</summary>
@@ -76,7 +80,10 @@ internal sealed unsafe class BlockSlabs
     /// <summary>What a block for so many bytes takes.</summary>
     public static int SizeFor(int bytes) => bytes <= FineBytesMax
         ? Math.Max(LeastBytes, (bytes + (1 << UnitBits) - 1) & -(1 << UnitBits))
-        : (bytes + CoarseBytes - 1) & -CoarseBytes;
+        : bytes <= CoarseBytesMax ? (bytes + CoarseBytes - 1) & -CoarseBytes
+        : (bytes + LargeBytes - 1) & -LargeBytes;
+
+    public int SizeOf(uint block) => _slabs[block >> PlaceBits].Size;
 
     /// <summary>Takes a block; what is in it is not defined.</summary>
     /// <param name="bytes">How much is needed, up to <see cref="BlockBytesMax"/>.</param>
@@ -144,6 +151,7 @@ internal sealed unsafe class BlockSlabs
 
     /// <summary>The bytes of a block in use.</summary>
     /// <exception cref="InvariantException">It is free.</exception>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public Span<byte> At(uint block)
     {
         ref Slab slab = ref _slabs[block >> PlaceBits];
@@ -153,14 +161,17 @@ internal sealed unsafe class BlockSlabs
         return new Span<byte>(address, slab.Size);
     }
 
-    /// <summary>Has the processor fetch a part of a block. No lock need be held: a block that is gone is no harm.</summary>
-    public void Fetch(uint block, int from, int lines)
+    /// <summary>Prefetches the first lines of a block, and the last one of a longer block, where rows have their places. No lock need be
+    /// held: a block that is gone is no harm.</summary>
+    public void Fetch(uint block, int lines)
     {
         Slab[] slabs = Volatile.Read(ref _slabs);
         uint index = block >> PlaceBits;
-        if (index < (uint)slabs.Length)
+        if (index < (uint)slabs.Length && slabs[index] is { Start: not null } slab)
         {
-            CacheLines.Fetch(slabs[index].Start + ((block & ((1u << PlaceBits) - 1)) << UnitBits) + from, lines);
+            byte* address = slab.Start + ((block & ((1u << PlaceBits) - 1)) << UnitBits);
+            CacheLines.Fetch(address, Math.Min(lines, 1 + (slab.Size >> 6)));
+            CacheLines.Fetch(address + slab.Size - 1, lines: 1);
         }
     }
 
@@ -241,7 +252,9 @@ internal sealed unsafe class BlockSlabs
     }
 
     private static int OrderOf(int size) =>
-        size <= FineBytesMax ? size >> UnitBits : FineSizes - 1 + ((size - FineBytesMax) / CoarseBytes);
+        size <= FineBytesMax ? size >> UnitBits
+        : size <= CoarseBytesMax ? FineSizes - 1 + ((size - FineBytesMax) / CoarseBytes)
+        : CoarseSizes - 1 + ((size - CoarseBytesMax) / LargeBytes);
 
     private static int StepsOf(int bytes) => (bytes + (1 << StepBits) - 1) >> StepBits;
 

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
 using System.Runtime.Intrinsics.X86;
 
 namespace Marekvs.Storage.Engine;
@@ -32,6 +33,9 @@ internal static unsafe class CacheLines
             GC.KeepAlive(target?.GetType());
         }
     }
+
+    /// <summary>Fetches all lines of a span.</summary>
+    public static void Fetch(Span<byte> bytes) => Fetch((byte*)Unsafe.AsPointer(ref MemoryMarshal.GetReference(bytes)), 1 + (bytes.Length / LineBytes));
 
     /// <summary>Fetches lines from an address on.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]

@@ -71,7 +71,7 @@ internal sealed class Databases(int count)
     /// <param name="hadDeadline">Whether it was counted as one with a deadline.</param>
     public void Settle(KeyEntry entry, bool wasCounted, bool hadDeadline)
     {
-        if (StoredName.SpaceOf(entry.Name) is not 0 and int space)
+        if (entry.Space is not 0 and int space)
         {
             Find(space).Add(
                 entry.Partition, Change(wasCounted, entry.IsIndexed), Change(hadDeadline, entry.HasCountedDeadline));

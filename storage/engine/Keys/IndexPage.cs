@@ -64,11 +64,13 @@ internal readonly struct IndexPage
 
     public bool Has(int slot, SlotMarks any) => (Marks[slot] & any) != 0;
 
-    /// <summary>The slot of a key that is in the page.</summary>
-    public int SlotOf(uint place, bool isEntry)
+    /// <summary>The slot of an entry that is in the page.</summary>
+    /// <param name="place">Its position among the entries.</param>
+    /// <param name="hint">Where it probably is.</param>
+    public int SlotOfEntry(uint place, int hint)
     {
-        int slot = Places.IndexOf(place);
-        return Has(slot, SlotMarks.Entry) == isEntry ? slot : slot + 1 + Places[(slot + 1)..].IndexOf(place);
+        int slot = hint < Count && Places[hint] == place && Has(hint, SlotMarks.Entry) ? hint : Places.IndexOf(place);
+        return Has(slot, SlotMarks.Entry) ? slot : slot + 1 + Places[(slot + 1)..].IndexOf(place);
     }
 
     public void Fetch() => CacheLines.Fetch(_bytes, lines: 4);

@@ -7,14 +7,14 @@ namespace Marekvs.Storage.Engine;
 /// The layout of a packed key, in memory only.
 /// <code>
 /// block:     length up to the end of the content u16 | flags u8 | name length u8 | last used, unix seconds, u32
-///            | deadline row 4 bits, partition 12 | order of its type u8 | name
+///            | has rows 1 bit, deadline row 3, partition 12 | order of its type u8 | name
 ///            | under flag 08: deadline i64 | under flag 20: written through, stamp u64 | content
 ///            | if the store has a row for another deadline: that deadline i64
 /// value:     stamp u64 | origin u32 | under flag 08: stamp of the deadline u64 | payload
 /// counter:   stamp u64 | origin u32 | under flag 08: stamp of the deadline u64
 ///            | signed varints: how much older its generation is, total
 /// row:       the record as the store has it
-/// elements:  under flag 08: BlockRegister | ElementBundle
+/// elements:  under flag 08: BlockRegister | ElementBundle, or: measured bytes u16 | their bundle's u16 | ElementRows
 /// flags:     bits 0 and 1 the kind of content | 04 some element counts, or once did | 08 has a deadline
 ///            | 10 this node never wrote the key | 20 it wrote later than the content says
 ///            | 40 used since the hand passed | 80 the rows of its bundle have not been validated
@@ -25,7 +25,12 @@ internal sealed class KeyBlock(KeyTypeCatalog types)
 {
     public const int NameBytesMax = byte.MaxValue;
 
+    /// <summary>The largest block that does not have rows.</summary>
+    public const int CompactBytesMax = 4096;
+
     private const int PartitionBits = 12;
+    private const int RowsBit = 1 << 15;
+    private const int MeasureBytes = 2 * sizeof(ushort);
     private const Flags ContentBits = Flags.Counter | Flags.Row;
 
     private const int FlagsAt = 2;
@@ -37,9 +42,13 @@ internal sealed class KeyBlock(KeyTypeCatalog types)
 
     private const int DotBytes = sizeof(ulong) + sizeof(uint);
 
-    /// <summary>A row, or elements, of the key that <see cref="LengthOf"/> was asked about.</summary>
+    // What Measure has found: the encoded row, bundle or start of the rows; the length up to the end of that; and of the whole block.
     private readonly RecordWriter _content = new();
-    private int _bundleAt;
+    private int _contentEnd;
+    private int _length;
+    private Flags _flags;
+    private DeadlineRow _deadlineRow;
+    private bool _hasRows;
 
     [Flags]
     private enum Flags : byte
@@ -64,97 +73,146 @@ internal sealed class KeyBlock(KeyTypeCatalog types)
         Other,
     }
 
-    /// <summary>The length of a key's block, or 0 when it is too large or too rich.</summary>
-    public int LengthOf(KeyEntry entry)
+    private int TrailerBytes => _deadlineRow == DeadlineRow.Other ? sizeof(long) : 0;
+
+    /// <summary>Prepares to write a key.</summary>
+    /// <param name="entry">The key.</param>
+    /// <param name="keepsRows">Whether a collection in the row form stays in it.</param>
+    /// <returns>The length of its block; 0 if it is too large or too complex.</returns>
+    public int Measure(KeyEntry entry, bool keepsRows)
     {
-        if (entry.Name.Length > NameBytesMax || !entry.HasContent)
+        bool isValue = entry.Value.IsVisible;
+        _hasRows = keepsRows && !isValue && entry.Elements is { Tree.IsPacked: true };
+        int content = entry.NameSpan.Length > NameBytesMax ? 0 : isValue ? MeasureValue(entry) : MeasureElements(entry);
+        if (content is 0 or > CompactBytesMax)
         {
             return 0;
         }
 
-        int content = entry.Value.IsVisible ? LengthOfValue(entry) : LengthOfElements(entry);
-        if (content is 0 or > BlockSlabs.BlockBytesMax)
-        {
-            return 0;
-        }
-
-        Flags flags = FlagsOf(entry);
-        int length = NameAt + entry.Name.Length + content + (RowOf(entry) == DeadlineRow.Other ? sizeof(long) : 0) +
-            ((flags & Flags.HasDeadline) != 0 ? sizeof(long) : 0) +
-            ((flags & Flags.WrittenLater) != 0 ? sizeof(ulong) : 0);
-        return length <= BlockSlabs.BlockBytesMax ? length : 0;
+        long deadline = entry.Deadline;
+        _flags |= (deadline != Cell.NoDeadline ? Flags.HasDeadline : 0) | (entry.IsUsed ? Flags.IsUsed : 0) |
+            (entry.Elements is { HasCounters: true } ? Flags.HasCounters : 0);
+        _deadlineRow = entry.StoredAttention == deadline ? DeadlineRow.Current
+            : entry.StoredAttention == Cell.NoDeadline ? DeadlineRow.None
+            : DeadlineRow.Other;
+        _contentEnd = ContentStart(_flags, entry.NameSpan.Length) + content;
+        _length = _contentEnd + TrailerBytes + (_hasRows ? entry.Elements!.Tree.Rows.RoomyLength : 0);
+        return _length <= (_hasRows ? BlockSlabs.BlockBytesMax : CompactBytesMax) ? _length : 0;
     }
 
-    /// <summary>Writes the key that <see cref="LengthOf"/> was asked about last.</summary>
-    /// <param name="block">Has room for it.</param>
-    /// <param name="entry">The key.</param>
-    /// <param name="length">The answer.</param>
-    /// <param name="typeOrder">The order of the type that it shows.</param>
-    public void Write(Span<byte> block, KeyEntry entry, int length, byte typeOrder)
+    /// <summary>Whether the measured key may overwrite its block.</summary>
+    public bool Fits(KeyEntry entry, uint block, int size)
     {
-        Flags flags = FlagsOf(entry);
-        DeadlineRow row = RowOf(entry);
-        if (row == DeadlineRow.Other)
+        if (!_hasRows || entry.Elements!.Tree.Rows.Region is not { Block: not 0 } region)
         {
-            BinaryPrimitives.WriteInt64LittleEndian(block[(length -= sizeof(long))..], entry.StoredAttention);
+            return BlockSlabs.SizeFor(_length) == size;
         }
 
-        BinaryPrimitives.WriteUInt16LittleEndian(block, (ushort)length);
-        block[NameLengthAt] = (byte)entry.Name.Length;
-        SetLastUsed(block, entry.LastUsedSeconds);
-        WritePartition(block, entry.Partition, row);
-        entry.Name.CopyTo(block[NameAt..]);
-        (block[FlagsAt], block[TypeAt]) = ((byte)flags, typeOrder);
-        Span<byte> rest = block[(NameAt + entry.Name.Length)..length];
-        if ((flags & Flags.HasDeadline) != 0)
+        return region == (block, _contentEnd, size - TrailerBytes - _contentEnd) && 2 * _length > size;
+    }
+
+    /// <summary>Writes the measured key.</summary>
+    /// <param name="bytes">The whole block.</param>
+    /// <param name="block">Its number.</param>
+    /// <param name="entry">The key.</param>
+    /// <param name="typeOrder">The order of the type that it shows.</param>
+    public void Write(Span<byte> bytes, uint block, KeyEntry entry, byte typeOrder)
+    {
+        int length = _hasRows ? bytes.Length - TrailerBytes : _contentEnd;
+        if (_deadlineRow == DeadlineRow.Other)
+        {
+            BinaryPrimitives.WriteInt64LittleEndian(bytes[length..], entry.StoredAttention);
+        }
+
+        ReadOnlySpan<byte> name = entry.NameSpan;
+        BinaryPrimitives.WriteUInt16LittleEndian(bytes, (ushort)length);
+        (bytes[FlagsAt], bytes[NameLengthAt], bytes[TypeAt]) = ((byte)_flags, (byte)name.Length, typeOrder);
+        SetLastUsed(bytes, entry.LastUsedSeconds);
+        WritePartition(bytes, entry.Partition | (_hasRows ? RowsBit : 0), _deadlineRow);
+        name.CopyTo(bytes[NameAt..]);
+        Span<byte> rest = bytes[(NameAt + name.Length)..length];
+        if ((_flags & Flags.HasDeadline) != 0)
         {
             WriteUInt64(ref rest, (ulong)entry.Deadline);
         }
 
-        if ((flags & Flags.WrittenLater) != 0)
+        if ((_flags & Flags.WrittenLater) != 0)
         {
             WriteUInt64(ref rest, entry.WrittenThrough.Value);
         }
 
-        switch (flags & ContentBits)
+        if ((_flags & ContentBits) < Flags.Row)
         {
-            case Flags.Elements or Flags.Row:
-                _content.Written.CopyTo(rest);
-                break;
-            default:
-                WriteValue(rest, entry.Value);
-                break;
+            WriteValue(rest, entry.Value);
+            return;
+        }
+
+        _content.Written.CopyTo(rest);
+        if (_hasRows && entry.Elements!.Tree.Rows is var rows)
+        {
+            if (rows.Region.Block == block)
+            {
+                rows.Save();
+            }
+            else
+            {
+                rows.CopyTo(bytes[_contentEnd..length]);
+            }
         }
     }
 
-    /// <summary>Reads a key into a new entry of its name.</summary>
-    public void Read(ReadOnlySpan<byte> block, KeyEntry entry)
+    /// <summary>Gives an entry the content of its block.</summary>
+    /// <param name="block">The bytes of the block.</param>
+    /// <param name="blocks">Where it lies.</param>
+    /// <param name="into">Has begun with that block.</param>
+    /// <param name="isWritten">Whether the key may change. Otherwise a damaged bundle is found only by reading it.</param>
+    public void Read(ReadOnlySpan<byte> block, KeyBlocks blocks, BlockEntry into, bool isWritten)
     {
-        Flags flags = FlagsIn(block);
-        ReadOnlySpan<byte> bundle = default;
-        if (HasElements(block))
+        KeyEntry entry = into.Entry;
+        entry.LastUsedSeconds = LastUsedIn(block);
+        if (!HasElements(block))
         {
-            bundle = BundleIn(block, out RecordState register);
-            entry.Elements = IsDamaged(block)
-                ? Collection.Damaged(types, types.TypeOfOrder(TypeIn(block))!, bundle.ToArray(), register)
-                : Collection.Bundled(types, ElementBundle.Open(types, bundle), register, HasCounters(block));
+            ReadValue(block, ref entry.Value, out ReadOnlySpan<byte> payload);
+            if (IsPlain(block))
+            {
+                (entry.Value.Payload, entry.Value.Length) = (into.TakeRoom(payload.Length), payload.Length);
+                payload.CopyTo(entry.Value.Payload);
+            }
+
+            return;
+        }
+
+        ReadOnlySpan<byte> content = BundleIn(block, out RecordState register);
+        if (isWritten && IsDamaged(block))
+        {
+            entry.Elements = Collection.Damaged(types, types.TypeOfOrder(TypeIn(block))!, content.ToArray(), register);
+            return;
+        }
+
+        Collection elements = entry.Elements = into.TakeElements(isWritten);
+        if (HasRows(block))
+        {
+            elements.Tree.Measured = (BinaryPrimitives.ReadUInt16LittleEndian(content), BinaryPrimitives.ReadUInt16LittleEndian(content[sizeof(ushort)..]));
+            elements.Tree.Open(blocks, into.Block, LengthIn(block) - content.Length + MeasureBytes, content.Length - MeasureBytes);
         }
         else
         {
-            entry.Value = ReadValue(block, out ReadOnlySpan<byte> payload);
-            if (IsPlain(block))
-            {
-                (entry.Value.Payload, entry.Value.Length) = (payload.ToArray(), payload.Length);
-            }
+            elements.Tree.Open(into.Reader.Open(types, content));
         }
 
-        ContentOf(block, out _, out Stamp writtenLater);
+        elements.BeginBundled(register, HasCounters(block));
+    }
+
+    /// <summary>Adds what only a write needs to an entry that was read from a block.</summary>
+    public static void ReadHistory(ReadOnlySpan<byte> block, KeyEntry entry)
+    {
+        Flags flags = FlagsIn(block);
+        ContentOf(block, out long deadline, out Stamp writtenLater);
         entry.WrittenThrough = (flags & Flags.NeverWritten) != 0 ? Stamp.Zero
             : (flags & Flags.WrittenLater) != 0 ? writtenLater
-            : NewestOf(entry, bundle);
-        entry.LastUsedSeconds = LastUsedIn(block);
-        entry.StoredAttention = StoredDeadlineIn(block);
-        entry.IsUsed = true;
+            : NewestOf(entry, HasElements(block) ? BundleIn(block, out _) : default);
+        entry.StoredAttention = StoredDeadlineIn(block, deadline);
+        entry.IsUsed = (flags & Flags.IsUsed) != 0;
     }
 
     /// <summary>Validates a bundle that came from the store without that.</summary>
@@ -167,37 +225,17 @@ internal sealed class KeyBlock(KeyTypeCatalog types)
     /// block.</summary>
     public static RecordState ReadValue(ReadOnlySpan<byte> block, out ReadOnlySpan<byte> payload)
     {
-        Flags flags = FlagsIn(block);
-        ReadOnlySpan<byte> content = ContentOf(block, out long deadline, out _);
-        payload = default;
-        if ((flags & ContentBits) == Flags.Row)
-        {
-            return RecordState.Read(content);
-        }
-
-        var dot = new Dot(new Stamp(ReadUInt64(ref content)), new Origin(ReadUInt32(ref content)));
-        Stamp givenAt = deadline == Cell.NoDeadline ? Stamp.Zero : new Stamp(ReadUInt64(ref content));
-        if ((flags & ContentBits) == Flags.Counter)
-        {
-            int at = 0;
-            var generation = new Stamp(dot.Stamp.Value - (ulong)PackedElements.ReadSigned(content, ref at));
-            var counter = RecordState.Counter(dot, generation, PackedElements.ReadSigned(content, ref at));
-            return counter with { Deadline = deadline, DeadlineStamp = givenAt };
-        }
-
-        payload = content;
-        return new RecordState { Payload = [], Stamp = dot.Stamp, Origin = dot.Origin, Deadline = deadline, DeadlineStamp = givenAt };
+        RecordState value = default;
+        ReadValue(block, ref value, out payload);
+        value.Payload ??= IsPlain(block) ? [] : null;
+        return value;
     }
 
     /// <summary>The payload of a plain value in its place.</summary>
     public static Span<byte> PayloadIn(Span<byte> block, int length) =>
         block[..LengthIn(block)][^length..];
 
-    /// <summary>A read-only view of the elements, valid until the reader is used again.</summary>
-    public Collection ViewElements(ReadOnlySpan<byte> block, BundleReader reader) =>
-        Collection.Bundled(types, new ElementTree(reader.Open(types, BundleIn(block, out RecordState register))), register, HasCounters(block));
-
-    /// <summary>The <see cref="ElementBundle"/> of a key that has elements.</summary>
+    /// <summary>The <see cref="ElementBundle"/> of a key that has elements, unless it <see cref="HasRows"/>.</summary>
     public static ReadOnlySpan<byte> BundleIn(ReadOnlySpan<byte> block, out RecordState register)
     {
         ReadOnlySpan<byte> content = ContentOf(block, out long deadline, out _);
@@ -238,31 +276,25 @@ internal sealed class KeyBlock(KeyTypeCatalog types)
 
     public static bool HasElements(ReadOnlySpan<byte> block) => (FlagsIn(block) & ContentBits) == Flags.Elements;
 
+    /// <summary>Whether its elements are <see cref="ElementRows"/>. Such a key is dirty.</summary>
+    public static bool HasRows(ReadOnlySpan<byte> block) => (BinaryPrimitives.ReadUInt16LittleEndian(block[PartitionAt..]) & RowsBit) != 0;
+
     public static ReadOnlySpan<byte> NameIn(ReadOnlySpan<byte> block) => block.Slice(NameAt, block[NameLengthAt]);
 
     public static ushort PartitionIn(ReadOnlySpan<byte> block) =>
         (ushort)(BinaryPrimitives.ReadUInt16LittleEndian(block[PartitionAt..]) & ((1 << PartitionBits) - 1));
 
     /// <summary>See <see cref="KeyEntry.StoredAttention"/>.</summary>
-    public static long StoredDeadlineIn(ReadOnlySpan<byte> block) =>
-        (DeadlineRow)(BinaryPrimitives.ReadUInt16LittleEndian(block[PartitionAt..]) >> PartitionBits) switch
-        {
-            DeadlineRow.Current => DeadlineIn(block),
-            DeadlineRow.Other => BinaryPrimitives.ReadInt64LittleEndian(block[LengthIn(block)..]),
-            _ => Cell.NoDeadline,
-        };
+    public static long StoredDeadlineIn(ReadOnlySpan<byte> block) => StoredDeadlineIn(block, DeadlineIn(block));
 
     public static void SetDeadlineStored(Span<byte> block, bool isStored) =>
-        WritePartition(block, PartitionIn(block), isStored ? DeadlineRow.Current : DeadlineRow.None);
+        WritePartition(block, PartitionIn(block) | (HasRows(block) ? RowsBit : 0), isStored ? DeadlineRow.Current : DeadlineRow.None);
 
     /// <summary>The order of the type that the key shows.</summary>
     public static byte TypeIn(ReadOnlySpan<byte> block) => block[TypeAt];
 
-    public static long DeadlineIn(ReadOnlySpan<byte> block)
-    {
-        ContentOf(block, out long deadline, out _);
-        return deadline;
-    }
+    public static long DeadlineIn(ReadOnlySpan<byte> block) =>
+        (FlagsIn(block) & Flags.HasDeadline) == 0 ? Cell.NoDeadline : BinaryPrimitives.ReadInt64LittleEndian(block[(NameAt + block[NameLengthAt])..]);
 
     public static uint LastUsedIn(ReadOnlySpan<byte> block) =>
         BinaryPrimitives.ReadUInt32LittleEndian(block[LastUsedAt..]);
@@ -277,16 +309,48 @@ internal sealed class KeyBlock(KeyTypeCatalog types)
 
     private static int LengthIn(ReadOnlySpan<byte> block) => BinaryPrimitives.ReadUInt16LittleEndian(block);
 
-    private static void WritePartition(Span<byte> block, ushort partition, DeadlineRow row) =>
+    private static void WritePartition(Span<byte> block, int partition, DeadlineRow row) =>
         BinaryPrimitives.WriteUInt16LittleEndian(block[PartitionAt..], (ushort)(((int)row << PartitionBits) | partition));
 
-    private static DeadlineRow RowOf(KeyEntry entry) => entry.StoredAttention == entry.Deadline ? DeadlineRow.Current
-        : entry.StoredAttention == Cell.NoDeadline ? DeadlineRow.None
-        : DeadlineRow.Other;
+    private static long StoredDeadlineIn(ReadOnlySpan<byte> block, long deadline) =>
+        (DeadlineRow)((BinaryPrimitives.ReadUInt16LittleEndian(block[PartitionAt..]) & ~RowsBit) >> PartitionBits) switch
+        {
+            DeadlineRow.Current => deadline,
+            DeadlineRow.Other => BinaryPrimitives.ReadInt64LittleEndian(block[LengthIn(block)..]),
+            _ => Cell.NoDeadline,
+        };
 
     private static Flags FlagsIn(ReadOnlySpan<byte> block) => (Flags)block[FlagsAt];
 
-    private int LengthOfValue(KeyEntry entry)
+    private static int ContentStart(Flags flags, int nameLength) =>
+        NameAt + nameLength + ((flags & Flags.HasDeadline) != 0 ? sizeof(long) : 0) + ((flags & Flags.WrittenLater) != 0 ? sizeof(ulong) : 0);
+
+    /// <summary>Fills an empty record. A plain value gets no payload.</summary>
+    private static void ReadValue(ReadOnlySpan<byte> block, scoped ref RecordState value, out ReadOnlySpan<byte> payload)
+    {
+        Flags kind = FlagsIn(block) & ContentBits;
+        ReadOnlySpan<byte> content = ContentOf(block, out long deadline, out _);
+        payload = default;
+        if (kind == Flags.Row)
+        {
+            value = RecordState.Read(content);
+            return;
+        }
+
+        (value.Stamp, value.Origin, value.Deadline) = (new Stamp(ReadUInt64(ref content)), new Origin(ReadUInt32(ref content)), deadline);
+        value.DeadlineStamp = deadline == Cell.NoDeadline ? Stamp.Zero : new Stamp(ReadUInt64(ref content));
+        if (kind == Flags.Value)
+        {
+            payload = content;
+            return;
+        }
+
+        int at = 0;
+        var generation = new Stamp(value.Stamp.Value - (ulong)PackedElements.ReadSigned(content, ref at));
+        value.SetCounter(generation, PackedElements.ReadSigned(content, ref at));
+    }
+
+    private int MeasureValue(KeyEntry entry)
     {
         ref readonly RecordState value = ref entry.Value;
         if (entry.Elements is { IsBlank: false } || value.Cell?.PendingEdits > 0)
@@ -296,20 +360,22 @@ internal sealed class KeyBlock(KeyTypeCatalog types)
 
         if (value.Cell is not null)
         {
+            _flags = Flags.Row | HistoryOf(entry, newest: default);
             _content.Clear();
             value.Write(_content);
             return _content.Length;
         }
 
+        _flags = (value.IsCounter ? Flags.Counter : Flags.Value) | HistoryOf(entry, NewestOf(entry, bundle: default));
         return DotBytes + (value.Deadline == Cell.NoDeadline ? 0 : sizeof(ulong)) +
             (value.IsCounter ? PackedElements.SizeOfSigned(AgeOf(value)) + PackedElements.SizeOfSigned(value.Total) : value.Length);
     }
 
     private static long AgeOf(in RecordState counter) => (long)(counter.Stamp.Value - counter.Generation.Value);
 
-    private int LengthOfElements(KeyEntry entry)
+    private int MeasureElements(KeyEntry entry)
     {
-        if (!entry.Value.IsEmpty || entry.Elements is not { IsSimple: true } elements)
+        if (!entry.Value.IsEmpty || entry.Elements is not { IsSimple: true, HasContent: true } elements)
         {
             return 0;
         }
@@ -320,25 +386,23 @@ internal sealed class KeyBlock(KeyTypeCatalog types)
             BlockRegister.Write(_content, elements.Register);
         }
 
-        _bundleAt = _content.Length;
-        _content.WriteBytes(BundleWriter.Encode(types, elements.Tree));
+        if (_hasRows)
+        {
+            _flags = Flags.Elements | HistoryOf(entry, newest: default);
+            _content.WriteUInt16((ushort)elements.Tree.Measured.Tree);
+            _content.WriteUInt16((ushort)elements.Tree.Measured.Bundle);
+            return _content.Length;
+        }
+
+        ReadOnlySpan<byte> bundle = BundleWriter.Encode(types, elements.Tree);
+        _flags = Flags.Elements | HistoryOf(entry, NewestOf(entry, bundle));
+        _content.WriteBytes(bundle);
         return _content.Length;
     }
 
-    private Flags FlagsOf(KeyEntry entry)
-    {
-        Flags flags = !entry.Value.IsVisible ? Flags.Elements
-            : entry.Value.Cell is not null ? Flags.Row
-            : entry.Value.IsCounter ? Flags.Counter
-            : Flags.Value;
-        return flags |
-            (entry.Elements is { HasCounters: true } ? Flags.HasCounters : 0) |
-            (entry.Deadline != Cell.NoDeadline ? Flags.HasDeadline : 0) |
-            (entry.WrittenThrough == Stamp.Zero ? Flags.NeverWritten
-                : entry.Value.Cell is not null || entry.WrittenThrough != NewestOf(entry, entry.Value.IsVisible ? default : _content.Written[_bundleAt..]) ? Flags.WrittenLater
-                : 0) |
-            (entry.IsUsed ? Flags.IsUsed : 0);
-    }
+    /// <summary>How <see cref="KeyEntry.WrittenThrough"/> is encoded, given the stamp that the content implies.</summary>
+    private static Flags HistoryOf(KeyEntry entry, Stamp newest) =>
+        entry.WrittenThrough == Stamp.Zero ? Flags.NeverWritten : entry.WrittenThrough != newest ? Flags.WrittenLater : 0;
 
     /// <summary>The newest stamp of what is simple, which is mostly that of the last write here.</summary>
     private static Stamp NewestOf(KeyEntry entry, ReadOnlySpan<byte> bundle) => entry.Value.IsVisible

@@ -1,3 +1,5 @@
+using Marekvs.Abstractions;
+
 namespace Marekvs.Storage.Engine;
 
 /// <summary>The packed keys of a shard. Each is one block outside the managed heap (<see cref="KeyBlock"/>), which the garbage
@@ -10,10 +12,9 @@ internal sealed class KeyBlocks(KeyTypeCatalog types, long hashSeed)
     private const int SlotCost = 11;
 
     private readonly BlockSlabs _blocks = new();
+    private readonly KeyBlock _form = new(types);
+    private readonly BlockEntry _scratch = new(types);
     private long _bytes;
-
-    /// <summary>Encodes and decodes the blocks.</summary>
-    public KeyBlock Form { get; } = new(types);
 
     /// <summary>The memory of all blocks; may be read without the lock.</summary>
     public long Bytes => Volatile.Read(ref _bytes);
@@ -24,32 +25,74 @@ internal sealed class KeyBlocks(KeyTypeCatalog types, long hashSeed)
 
     public ulong HashOf(ReadOnlySpan<byte> block) => KeyHash.Of(KeyBlock.PartitionIn(block), KeyBlock.NameIn(block), hashSeed);
 
-    public int CostOf(uint block) => At(block).Length + SlotCost;
+    public int CostOf(uint block) => _blocks.SizeOf(block) + SlotCost;
 
     /// <summary>Prefetches the start of a block. Safe without the lock.</summary>
-    public void Fetch(uint block, int lines) => _blocks.Fetch(block, from: 0, lines);
+    public void Fetch(uint block, int lines) => _blocks.Fetch(block, lines);
 
-    /// <summary>Encodes a key.</summary>
+    /// <inheritdoc cref="KeyBlock.IsDamaged"/>
+    public bool IsDamaged(uint block) => _form.IsDamaged(At(block));
+
+    /// <summary>Encodes a key. A dirty collection keeps its rows, since it is likely to change again.</summary>
+    /// <param name="entry">The key.</param>
+    /// <param name="typeOrder">The order of the type that it shows.</param>
+    /// <param name="old">Its present block, which is overwritten if the key fits; 0 for none.</param>
     /// <returns>Its block; 0 if it is too large or too complex, or there is no memory.</returns>
-    public uint TryAdd(KeyEntry entry, byte typeOrder)
+    public uint TryWrite(KeyEntry entry, byte typeOrder, uint old = 0)
     {
-        int length = Form.LengthOf(entry);
-        uint block = length == 0 ? 0 : _blocks.TryAllocate(length);
+        int length = _form.Measure(entry, keepsRows: entry.IsDirty);
+        if (length == 0)
+        {
+            return 0;
+        }
+
+        uint block = old != 0 && _form.Fits(entry, old, _blocks.SizeOf(old)) ? old : _blocks.TryAllocate(length);
         if (block != 0)
         {
-            Form.Write(At(block), entry, length, typeOrder);
-            _bytes += CostOf(block);
+            _form.Write(At(block), block, entry, typeOrder);
+            _bytes += block == old ? 0 : CostOf(block);
         }
 
         return block;
     }
 
+    /// <summary>Encodes a block of rows as a bundle, in a new block.</summary>
+    /// <returns>0 if the bundle is too large for a head row, or there is no memory.</returns>
+    public uint TryBundle(ulong hash, uint block)
+    {
+        KeyEntry entry = Open(_scratch, hash, block, isWritten: false);
+        KeyBlock.ReadHistory(At(block), entry);
+        uint bundled = TryWrite(entry, KeyBlock.TypeIn(At(block)));
+        if (bundled != 0 && KeyBlock.BundleIn(At(bundled), out _).Length > Limits.BundleBytesMax)
+        {
+            Free(bundled);
+            return 0;
+        }
+
+        return bundled;
+    }
+
+    /// <summary>Presents a block as an entry, which is in no index and valid while the block is.</summary>
+    public KeyEntry Open(BlockEntry into, ulong hash, uint block, bool isWritten)
+    {
+        Span<byte> bytes = At(block);
+        KeyEntry entry = into.Begin(KeyBlock.NameIn(bytes), hash, block);
+        _form.Read(bytes, this, into, isWritten);
+        if (isWritten)
+        {
+            KeyBlock.ReadHistory(bytes, entry);
+            entry.IsUsed = true;
+            entry.Elements?.DeferDigest(entry.DigestSeed);
+        }
+
+        return entry;
+    }
+
     /// <summary>Decodes a block into a new entry, which is in no index.</summary>
     public KeyEntry Copy(ulong hash, uint block)
     {
-        ReadOnlySpan<byte> bytes = At(block);
-        var entry = new KeyEntry(KeyBlock.NameIn(bytes).ToArray(), hash, KeyBlock.PartitionIn(bytes));
-        Form.Read(bytes, entry);
+        KeyEntry entry = Open(_scratch, hash, block, isWritten: true);
+        _scratch.Abandon();
         return entry;
     }
 

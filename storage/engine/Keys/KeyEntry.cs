@@ -12,10 +12,14 @@ internal sealed class KeyEntry : KeyHandle
 {
     private const int FixedCost = 200;
 
+    // A longer array belongs to a BlockEntry.
+    private byte[] _name;
+    private int _nameLength;
+    private long _digestSeed;
+
     public KeyEntry(byte[] name, ulong hash, ushort partition)
     {
-        DigestSeed = (long)XxHash3.HashToUInt64(name);
-        Name = name;
+        (_name, _nameLength) = (name, name.Length);
         Role = HiddenName.RoleOf(name);
         Hash = hash;
         Partition = partition;
@@ -23,9 +27,18 @@ internal sealed class KeyEntry : KeyHandle
         QueuedAttention = Cell.NoDeadline;
     }
 
-    public byte[] Name { get; }
+    /// <summary>The name as an array that may be kept; see <see cref="Keep"/>.</summary>
+    public byte[] Name => Keep();
 
-    public KeyRole Role { get; }
+    /// <summary>The name, to be read at once.</summary>
+    public ReadOnlySpan<byte> NameSpan => _name.AsSpan(0, _nameLength);
+
+    /// <summary>Whether it belongs to a <see cref="BlockEntry"/>, which will use it for another key.</summary>
+    public bool IsReusable => _name.Length != _nameLength;
+
+    public int Space => StoredName.SpaceOf(NameSpan);
+
+    public KeyRole Role { get; private set; }
 
     /// <summary>Whether it is one of the <see cref="HiddenKeys"/>.</summary>
     public bool IsHidden => Role != KeyRole.Client;
@@ -39,7 +52,13 @@ internal sealed class KeyEntry : KeyHandle
     public ushort Partition { get; private set; }
 
     /// <summary>Hash of the name that is the same on every node.</summary>
-    public long DigestSeed { get; private set; }
+    public long DigestSeed => _digestSeed != 0 ? _digestSeed : _digestSeed = (long)XxHash3.HashToUInt64(NameSpan);
+
+    /// <summary>Set while a write has borrowed it; see <see cref="KeyLoans"/>.</summary>
+    public BlockEntry? Loan;
+
+    /// <summary>Where it was last seen in its index page.</summary>
+    public byte SlotHint;
 
     /// <summary>The index that holds it; null for a private copy, and once it is dropped.</summary>
     public SliceIndex? Index;
@@ -144,7 +163,7 @@ internal sealed class KeyEntry : KeyHandle
     public bool MayGo => !IsDirty && !IsHeld;
 
     /// <summary>Whether a call or a checkpoint refers to this object.</summary>
-    public bool IsHeld => IsFlushing || IsTouched || Volatile.Read(ref Pins) != 0;
+    public bool IsHeld => IsFlushing || IsTouched || Loan is not null || Volatile.Read(ref Pins) != 0;
 
     public bool HasContent => Value.IsVisible || (Elements is not null && Elements.HasContent);
 
@@ -192,11 +211,38 @@ internal sealed class KeyEntry : KeyHandle
     /// <summary>When the key has to be looked at: its own deadline passes or, maybe, one of an element.</summary>
     public long Attention => IsHidden || IsAnnounced ? Cell.NoDeadline : Math.Min(Deadline, Elements?.NextDeadline ?? Cell.NoDeadline);
 
-    public long Cost => FixedCost + Name.Length + Value.Cost + (Elements?.Cost ?? 0) + (Incoming?.Cost ?? 0);
+    public long Cost => FixedCost + _nameLength + Value.Cost + (Elements?.Cost ?? 0) + (Incoming?.Cost ?? 0);
 
     /// <summary>Stands for another key from now on, whose name nobody asks for.</summary>
-    public void StandFor(ulong hash, ushort partition, long digestSeed) =>
-        (Hash, Partition, DigestSeed) = (hash, partition, digestSeed);
+    public void StandFor(ulong hash, ushort partition) => (Hash, Partition) = (hash, partition);
+
+    /// <summary>Becomes a new entry of a client's key, whose name begins a longer array.</summary>
+    public void Reset(byte[] name, int nameLength, ulong hash)
+    {
+        if (_name != name)
+        {
+            _name = name;
+        }
+
+        (_nameLength, _digestSeed, Hash, Partition, Role) = (nameLength, 0, hash, KeyHash.PartitionOf(hash), KeyRole.Client);
+        Value = default;
+        (Index, Loan, Elements, StoredValues, Incoming, TypeConflicts) = (null, null, null, null, null, null);
+        IsDirty = IsFlushing = IsTouched = IsUsed = IsUnwritten = HasLargeValueRow = IsQueuedForFold = false;
+        IsCounted = IsRetained = HasCountedDeadline = IsHollow = IsListed = IsDropped = false;
+        (Position, SlotHint, FoldDelay, Pins, SweptFlush, LastUsedSeconds, AccountedCost, Version) = (0, 0, 0, 0, 0, 0, 0, 0);
+        (AnnouncedThrough, StoredAttention, QueuedAttention) = (long.MinValue, Cell.NoDeadline, Cell.NoDeadline);
+        (QueueSlot, WrittenThrough) = (-1, Stamp.Zero);
+    }
+
+    /// <summary>Makes a borrowed entry an ordinary one, so that references to it stay valid after the write.</summary>
+    /// <returns>Its name.</returns>
+    public byte[] Keep() => IsReusable ? _name = NameSpan.ToArray() : _name;
+
+    /// <summary>Prefetches its name. Safe without the lock.</summary>
+    public void FetchName() => CacheLines.Fetch(_name, lines: 1);
+
+    /// <summary>Its collection, which is created if it has none.</summary>
+    public Collection EnsureElements(KeyTypeCatalog types) => Elements ??= Loan?.TakeElements(isWritten: true) ?? new Collection(types);
 
     public bool IsExpired(long now) => Deadline <= now;
 

@@ -3,26 +3,19 @@ using System.Numerics;
 namespace Marekvs.Storage.Engine;
 
 /// <summary>
-/// Decides when entries are packed. Most are packed a few commands after they were created or unpacked, so their objects die young.
-/// Hot keys stay unpacked until they are idle, and so do all keys while there are few.
+/// Decides when the entries are packed that no write has borrowed (<see cref="KeyLoans"/>): those of loaded keys, and of complex ones.
+/// Most are packed a few commands later, so their objects die young. A key that is costly to open stays unpacked while it is hot.
 /// </summary>
 internal sealed class KeyPacking(KeyspaceData data)
 {
-    /// <summary>Entries that wait before they are packed, because the next command often sets a TTL.</summary>
+    /// <summary>Entries that wait before they are packed, because a command is about to use a key that was loaded.</summary>
     private const int RecentKeys = 64;
 
-    /// <summary>Up to this many entries, every key counts as hot.</summary>
+    /// <summary>Up to this many entries, every key counts as hot that is costly to open.</summary>
     private const int FewEntries = 4096;
-
-    /// <summary>And up to this many, every compact collection that is written again. With more, their checkpoints and garbage collections
-    /// cost more than the writes save.</summary>
-    private const int RewrittenMax = 16 * 1024;
 
     /// <summary>Beyond this many, none does.</summary>
     private const int HotEntriesMax = 128 * 1024;
-
-    /// <summary>A collection of this many records takes several times the memory while it is unpacked.</summary>
-    private const int CostlyRecords = 8;
 
     private const int IdleSeconds = 60;
 
@@ -37,11 +30,27 @@ internal sealed class KeyPacking(KeyspaceData data)
 
     private readonly int _recentKeys = Math.Max(8, RecentKeys / data.Shards.Length);
     private readonly int _fewEntries = Math.Max(256, FewEntries / data.Shards.Length);
-    private readonly int _rewrittenMax = RewrittenMax / data.Shards.Length;
     private readonly int _hotEntriesMax = HotEntriesMax / data.Shards.Length;
 
     /// <summary>Whether every write first packs all recent entries, so that tests with few keys meet dirty blocks.</summary>
     public bool IsEager { get; set; }
+
+    /// <summary>Whether a write can open and update its block without decoding or encoding much.</summary>
+    public static bool IsCheapToOpen(KeyEntry entry) =>
+        entry.Value.Cell is null && entry.Elements is null or { Tree: { IsPacked: true } or { IsView: true }, Register.Cell: null, PendingCut: null, Hidden: null };
+
+    /// <summary>Begins a write in locked shards: packs their recent entries, and lends entries until the result is disposed. The caller
+    /// holds no entry that is not pinned.</summary>
+    public Lending BeginWrite(ulong shards)
+    {
+        PackRecent(shards);
+        for (ulong left = shards; left != 0; left &= left - 1)
+        {
+            data.Shards[BitOperations.TrailingZeroCount(left)].Loans.Begin();
+        }
+
+        return new Lending(data.Shards, shards);
+    }
 
     /// <summary>Packs recent entries. The caller holds the shards' locks, and no entry that is not pinned.</summary>
     public void PackRecent(ulong shards)
@@ -111,14 +120,9 @@ internal sealed class KeyPacking(KeyspaceData data)
         return shard.Recent.Count > keep;
     }
 
-    /// <summary>A view does not count as hot for a few writes in a row, because expanding it would cost more than they did.</summary>
-    private bool IsHot(Shard shard, KeyEntry entry) =>
-        !IsEager && shard.Hot.Count < _hotEntriesMax && (entry is { Version: > 2, Elements: not { Tree.IsView: true } } || MayStayUnpacked(shard, entry));
-
-    /// <summary>For a key that has seen few writes. An unpacked collection would displace several packed keys from a full shard.</summary>
-    private bool MayStayUnpacked(Shard shard, KeyEntry entry) => entry.Elements is { Tree.Count: >= CostlyRecords } elements
-        ? !data.Memory.IsNearlyFull(shard) && shard.Hot.Count < (entry.Version > 0 && elements.IsBundled ? _rewrittenMax : _fewEntries)
-        : shard.Hot.Count < _fewEntries;
+    /// <summary>A key with few writes stays unpacked only among few, and a collection not in a full shard, where it would displace several.</summary>
+    private bool IsHot(Shard shard, KeyEntry entry) => !IsEager && shard.Hot.Count < _hotEntriesMax && !IsCheapToOpen(entry) &&
+        (entry.Version > 2 || (shard.Hot.Count < _fewEntries && (entry.Elements is null || !data.Memory.IsNearlyFull(shard))));
 
     private void PackIdle(Shard shard, long now)
     {
@@ -165,5 +169,17 @@ internal sealed class KeyPacking(KeyspaceData data)
         }
 
         hot.RemoveRange(kept, end - kept);
+    }
+
+    /// <summary>The loans of a write. It must be disposed before the shards are unlocked.</summary>
+    internal readonly ref struct Lending(Shard[] shards, ulong mask)
+    {
+        public void Dispose()
+        {
+            for (ulong left = mask; left != 0; left &= left - 1)
+            {
+                shards[BitOperations.TrailingZeroCount(left)].Loans.End();
+            }
+        }
     }
 }

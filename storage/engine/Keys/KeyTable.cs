@@ -52,14 +52,14 @@ internal sealed class KeyTable(SliceIndexes slices, KeyBlocks blocks)
 
     public KeyEntry? EntryAt(in KeySlot slot) => slot.Has(SlotMarks.Entry) ? _entries.Peek(slot.Place) : null;
 
-    public ReadOnlySpan<byte> NameAt(in KeySlot slot) => EntryAt(slot) is { } entry ? entry.Name : KeyBlock.NameIn(blocks.At(slot.Place));
+    public ReadOnlySpan<byte> NameAt(in KeySlot slot) => EntryAt(slot) is { } entry ? entry.NameSpan : KeyBlock.NameIn(blocks.At(slot.Place));
 
     public ulong HashAt(in KeySlot slot) => EntryAt(slot)?.Hash ?? blocks.HashOf(slot.Place);
 
     public static KeySlot SlotOf(KeyEntry entry)
     {
         IndexPage page = entry.Index!.PageOf(entry.Hash);
-        return new KeySlot(entry.Index, page, page.SlotOf((uint)entry.Position, isEntry: true));
+        return new KeySlot(entry.Index, page, page.SlotOfEntry((uint)entry.Position, entry.SlotHint));
     }
 
     /// <summary>A key with this hash in any space, for callers that keep no names.</summary>
@@ -175,13 +175,14 @@ internal sealed class KeyTable(SliceIndexes slices, KeyBlocks blocks)
 
     public void Add(KeyEntry entry)
     {
-        SliceIndex index = SliceOf(StoredName.SpaceOf(entry.Name), entry.Partition);
+        SliceIndex index = SliceOf(entry.Space, entry.Partition);
         IndexPage page = index.PageOf(entry.Hash);
         for (; page.Count == page.Capacity; page = index.PageOf(entry.Hash))
         {
             MakeRoom(index, page);
         }
 
+        entry.SlotHint = (byte)page.Count;
         page.Add((byte)entry.Hash, SlotMarks.Entry, Enlist(index, entry));
         index.Counts.Resident++;
         _counts.Resident++;
@@ -190,7 +191,7 @@ internal sealed class KeyTable(SliceIndexes slices, KeyBlocks blocks)
     /// <summary>Points the slot of a block to an entry.</summary>
     public void Replace(in KeySlot slot, KeyEntry entry)
     {
-        slot.Place = Enlist(slot.Index, entry);
+        (slot.Place, entry.SlotHint) = (Enlist(slot.Index, entry), (byte)slot.At);
         slot.Marks = (slot.Marks & SlotMarks.Unsaved) | SlotMarks.Entry;
     }
 

@@ -61,42 +61,24 @@ internal sealed class RecordDigests(KeyTypeCatalog types)
     }
 
     /// <summary>What the records of a collection contribute, computed anew; all of it is resident.</summary>
-    public ulong SumOf(KeyEntry entry)
+    public ulong SumOf(KeyEntry entry) => SumOf(entry.Elements!, entry.DigestSeed);
+
+    /// <summary>The same under a key's <see cref="KeyEntry.DigestSeed"/>.</summary>
+    public ulong SumOf(Collection elements, long seed)
     {
-        Collection elements = entry.Elements!;
-        ulong sum = OfRegister(entry);
+        ulong sum = Of(XxHash3.HashToUInt64([StorageKeys.RegisterTag], seed), StorageKeys.RegisterTag, elements.Register);
+        seed = elements.DigestSeed != 0 ? elements.DigestSeed : seed;
         for (ElementTree.Position at = elements.Tree.First(); at.IsValid; at = at.Next())
         {
-            sum ^= types.IsDerived(at.Tag) ? 0 : ChangeOf(entry, at.SuffixBytes, at.State, default);
+            if (at.Tag is var tag && !types.IsDerived(tag))
+            {
+                // Only a merged payload is hashed.
+                RecordState state = at.IsPacked && types.KindOf(tag)?.Merge is null ? at.ReadHead(out _) : at.State;
+                sum ^= Of(XxHash3.HashToUInt64(at.SuffixBytes, seed), tag, state);
+            }
         }
 
         return sum;
-    }
-
-    /// <summary>What the elements of a bundle contribute under a key's <see cref="KeyEntry.DigestSeed"/>.</summary>
-    public ulong SumOf(BundleReader bundle, long seed)
-    {
-        ulong sum = 0;
-        for (int row = 0; row < bundle.Count; row++)
-        {
-            byte tag = bundle.TagAt(row);
-            sum ^= types.IsDerived(tag) ? 0 : Of(XxHash3.HashToUInt64(bundle.SuffixAt(row), seed), tag, bundle.BorrowStateAt(row));
-        }
-
-        return sum;
-    }
-
-    /// <summary>Gives a collection that was just read from a bundle its digest. Most writes only toggle it, so a view's is deferred.</summary>
-    public void Restore(KeyEntry entry)
-    {
-        if (entry.Elements is { Tree.View: { } bundle } elements)
-        {
-            elements.DeferDigest(OfRegister(entry), bundle, entry.DigestSeed);
-        }
-        else
-        {
-            entry.Elements?.DigestSum = SumOf(entry);
-        }
     }
 
     /// <summary>By how much the digest changes when a record does.</summary>

@@ -348,6 +348,9 @@ internal struct RecordState
         Generation = generation,
     };
 
+    /// <summary>Makes a counter of a record that has only its dot and deadline.</summary>
+    public void SetCounter(Stamp generation, long total) => (Length, Generation, Total) = (CounterLength, generation, total);
+
     /// <summary>A deadline in the fields.</summary>
     /// <param name="entry">A live one, which is not <see cref="Cell.NoDeadline"/>.</param>
     public static RecordState Register(in CellDeadline entry) => new()

@@ -20,9 +20,7 @@ internal sealed class ResidentKeys(KeyspaceData data, HybridClock clock, Deadlin
         KeyEntry? entry = shard.Find(hash, name);
         if (entry is null)
         {
-            entry = new KeyEntry(name.ToArray(), hash, partition) { IsUnwritten = true };
-            MarkUsed(entry);
-            shard.Add(entry);
+            MarkUsed(entry = shard.Create(name, hash));
         }
 
         return entry;
@@ -103,7 +101,7 @@ internal sealed class ResidentKeys(KeyspaceData data, HybridClock clock, Deadlin
         {
             data.Hidden.Settle(entry);
         }
-        else if (StoredName.IsMarked(entry.Name))
+        else if (StoredName.IsMarked(entry.NameSpan))
         {
             data.Databases.Settle(entry, wasIndexed, hadDeadline);
         }
@@ -131,12 +129,10 @@ internal sealed class ResidentKeys(KeyspaceData data, HybridClock clock, Deadlin
             return;
         }
 
-        shard.QueueDeadline(entry);
-        shard.PackLater(entry);
         shard.Deleted += wasIndexed && !isIndexed ? 1 : 0;
         data.Edits.Note(entry);
         shard.MarkDirty(entry);
-        shard.Account(entry);
+        shard.Track(entry);
         if (entry is { Index.Counts.Dirty: SliceDirtyKeysMax } || data.Memory.FillsBatch(shard, entry.Partition))
         {
             data.Checkpoints.Ask();
@@ -168,7 +164,7 @@ internal sealed class ResidentKeys(KeyspaceData data, HybridClock clock, Deadlin
             try
             {
                 left.AddRange(shard.Deadlines.Sample(SamplesPerShard)
-                    .Where(entry => StoredName.SpaceOf(entry.Name) == space)
+                    .Where(entry => entry.Space == space)
                     .Select(entry => entry.Deadline)
                     .Where(deadline => deadline != Cell.NoDeadline)
                     .Concat(SampleBlocks(shard, space).Take(SamplesPerShard))
@@ -197,7 +193,7 @@ internal sealed class ResidentKeys(KeyspaceData data, HybridClock clock, Deadlin
         if (isRetained != entry.IsRetained)
         {
             entry.IsRetained = isRetained;
-            data.Partitions.SliceOf(StoredName.SpaceOf(entry.Name), entry.Partition).Retained += isRetained ? 1 : -1;
+            data.Partitions.SliceOf(entry.Space, entry.Partition).Retained += isRetained ? 1 : -1;
             data.Partitions.HasRetained = true;
         }
 

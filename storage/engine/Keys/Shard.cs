@@ -13,7 +13,6 @@ internal sealed class Shard
     private readonly PartitionTable _partitions;
     private readonly SliceIndexes _slices;
     private readonly KeyTypeCatalog _types;
-    private readonly RecordDigests _digests;
     private readonly int _bundledMax;
     private Queue<SliceIndex> _detached = new();
     private ulong _freedThrough;
@@ -58,7 +57,8 @@ internal sealed class Shard
     public Shard(int index, PartitionTable partitions, SliceIndexes slices, KeyTypeCatalog types, long hashSeed, int bundledMax)
     {
         (Index, _slices, _bundledMax) = (index, slices, bundledMax);
-        (_partitions, _types, _digests) = (partitions, types, new RecordDigests(types));
+        (_partitions, _types) = (partitions, types);
+        Loans = new KeyLoans(this, types);
         Blocks = new KeyBlocks(types, hashSeed);
         Table = new KeyTable(slices, Blocks);
         DirtyRows = new DirtyRows(partitions);
@@ -79,6 +79,8 @@ internal sealed class Shard
     public KeyTable Table { get; }
 
     public KeyBlocks Blocks { get; }
+
+    public KeyLoans Loans { get; }
 
     public DirtyRows DirtyRows { get; }
 
@@ -131,18 +133,19 @@ internal sealed class Shard
     /// <summary>Whether only the store can tell what a key is.</summary>
     public bool IsCold(ulong hash, ReadOnlySpan<byte> name) => MayHaveCold(hash, name) && !Has(hash, name);
 
-    /// <summary>Unpacks a key. Nothing is unloaded for it, since a running call may have opened other keys.</summary>
+    /// <summary>Gives a packed key an entry, which is borrowed during a write. Nothing is unloaded for it, since a running call may have
+    /// opened other keys.</summary>
     public KeyEntry Unpack(ulong hash, in KeySlot slot)
     {
         (uint block, SlotMarks marks) = (slot.Place, slot.Marks);
-        KeyEntry entry = Blocks.Copy(hash, block);
+        BlockEntry? loan = Loans.Next;
+        KeyEntry entry = loan is null ? Blocks.Copy(hash, block) : Blocks.Open(loan, hash, block, isWritten: true);
         entry.IsCounted = true;
         entry.HasCountedDeadline = entry.Deadline != Cell.NoDeadline;
         entry.IsDirty = (marks & SlotMarks.Dirty) != 0;
         entry.IsUnwritten = (marks & SlotMarks.Unwritten) != 0;
-        _digests.Restore(entry);
         Table.Replace(slot, entry);
-        entry.AccountedCost = Blocks.Free(block);
+        entry.AccountedCost = Blocks.CostOf(block);
         _dirtyBlockBytes -= entry.IsDirty ? entry.AccountedCost : 0;
         if ((marks & SlotMarks.Flushing) != 0)
         {
@@ -150,10 +153,66 @@ internal sealed class Shard
             MarkDirty(entry);
         }
 
-        Account(entry);
-        QueueDeadline(entry);
-        PackLater(entry);
+        if (loan is null)
+        {
+            Blocks.Free(block);
+            Track(entry);
+        }
+        else
+        {
+            Loans.Take(loan);
+        }
+
         return entry;
+    }
+
+    /// <summary>Adds a key that is neither in memory nor in the store. During a write its entry is borrowed.</summary>
+    public KeyEntry Create(ReadOnlySpan<byte> name, ulong hash)
+    {
+        BlockEntry? loan = name.Length <= KeyBlock.NameBytesMax && !StoredName.IsHidden(name) ? Loans.Next : null;
+        KeyEntry entry = loan?.Begin(name, hash, block: 0) ?? new KeyEntry(name.ToArray(), hash, KeyHash.PartitionOf(hash));
+        entry.IsUnwritten = true;
+        Table.Add(entry);
+        if (loan is null)
+        {
+            Account(entry);
+        }
+        else
+        {
+            Loans.Take(loan);
+        }
+
+        return entry;
+    }
+
+    /// <summary>Ends a loan: the key goes back into its block, or keeps the entry.</summary>
+    public void Return(BlockEntry loan)
+    {
+        KeyEntry entry = loan.Entry;
+        entry.Loan = null;
+        bool isReusable = entry is { IsReusable: true, IsQueuedForFold: false, IsListed: false, IsHeld: false };
+        uint block = isReusable && KeyPacking.IsCheapToOpen(entry) ? TryWrite(entry, loan.Block) : 0;
+        if (block != 0)
+        {
+            // A later deadline is found when the hint of the earlier one is due.
+            Pack(entry, block, hasHint: loan.OpenedDeadline != entry.StoredAttention && loan.OpenedDeadline <= entry.Deadline);
+        }
+
+        if (!isReusable || entry.Index is not null)
+        {
+            loan.Abandon();
+        }
+
+        if (loan.Block != 0 && loan.Block != block)
+        {
+            Blocks.Free(loan.Block);
+        }
+
+        if (!entry.IsDropped)
+        {
+            entry.Elements?.CompleteDigest();
+            Track(entry);
+        }
     }
 
     /// <summary>Packs a small key that nobody holds, dirty or not. Its entry then counts as dropped.</summary>
@@ -162,10 +221,7 @@ internal sealed class Shard
     /// <returns>False if it stays an entry.</returns>
     public bool TryPack(KeyEntry entry, bool isUnchecked = false)
     {
-        uint block = entry is { IsDropped: false, IsHeld: false, IsCounted: true, HasLargeValueRow: false, StoredValues: null, Value.HasPages: false } &&
-            !(entry.Elements?.Tree.Count > _bundledMax) && _types.TypeOf(entry) is { } type
-            ? Blocks.TryAdd(entry, type.Order)
-            : 0;
+        uint block = TryWrite(entry, old: 0);
         if (block == 0)
         {
             return false;
@@ -176,24 +232,42 @@ internal sealed class Shard
             KeyBlock.SetUnchecked(Blocks.At(block));
         }
 
-        if (entry.Attention is not Cell.NoDeadline and long deadline && deadline != entry.StoredAttention)
-        {
-            BlockDeadlines.Add(entry.Hash, deadline);
-        }
-
-        int cost = Blocks.CostOf(block);
-        _dirtyBlockBytes += entry.IsDirty ? cost : 0;
-        CountBytes(entry.Index!, cost - entry.AccountedCost);
-        Table.Replace(entry, block);
-        Release(entry);
+        Pack(entry, block, hasHint: false);
         PackCount++;
         return true;
+    }
+
+    /// <summary>Replaces the rows of a dirty block by their bundle.</summary>
+    /// <returns>False if they are too large for one.</returns>
+    public bool TryBundle(ulong hash, in KeySlot slot)
+    {
+        uint bundled = Blocks.TryBundle(hash, slot.Place);
+        if (bundled != 0)
+        {
+            int change = Blocks.CostOf(bundled) - Blocks.Free(slot.Place);
+            slot.Place = bundled;
+            _dirtyBlockBytes += change;
+            CountBytes(slot.Index, change);
+        }
+
+        return bundled != 0;
+    }
+
+    /// <summary>Accounts for an entry, and queues it for expiry and packing. For a borrowed one that waits until it is returned.</summary>
+    public void Track(KeyEntry entry)
+    {
+        if (entry.Loan is null)
+        {
+            Account(entry);
+            QueueDeadline(entry);
+            PackLater(entry);
+        }
     }
 
     /// <summary>Queues a small entry for <see cref="KeyPacking"/>, whose lists keep its name for a while after it is unloaded.</summary>
     public void PackLater(KeyEntry entry)
     {
-        if (!entry.IsListed && entry.Name.Length <= KeyBlock.NameBytesMax && entry.Name.Length + entry.Value.Length < BlockSlabs.BlockBytesMax)
+        if (!entry.IsListed && entry.NameSpan.Length is <= KeyBlock.NameBytesMax and int name && name + entry.Value.Length < KeyBlock.CompactBytesMax)
         {
             entry.IsListed = true;
             Recent.Enqueue(entry);
@@ -375,12 +449,36 @@ internal sealed class Shard
         }
     }
 
+    private uint TryWrite(KeyEntry entry, uint old) =>
+        entry is { IsDropped: false, IsHeld: false, IsCounted: true, HasLargeValueRow: false, StoredValues: null, Value.HasPages: false } &&
+            !(entry.Elements?.Tree.Count > _bundledMax) && _types.TypeOf(entry) is { } type
+            ? Blocks.TryWrite(entry, type.Order, old)
+            : 0;
+
+    /// <summary>Points the slot of an entry to the block that was written for it.</summary>
+    private void Pack(KeyEntry entry, uint block, bool hasHint)
+    {
+        if (entry.Attention is not Cell.NoDeadline and long deadline && deadline != entry.StoredAttention && !hasHint)
+        {
+            BlockDeadlines.Add(entry.Hash, deadline);
+        }
+
+        int cost = Blocks.CostOf(block);
+        _dirtyBlockBytes += entry.IsDirty ? cost : 0;
+        CountBytes(entry.Index!, cost - entry.AccountedCost);
+        Table.Replace(entry, block);
+        Release(entry);
+    }
+
     private void Release(KeyEntry entry)
     {
         Deadlines.Remove(entry);
         entry.Value = default;
-        DirtyRows.Add(entry.Partition, -entry.Elements?.ReportedRows ?? 0);
-        entry.Elements = null;
+        if (entry.Elements is { } elements)
+        {
+            DirtyRows.Add(entry.Partition, -elements.ReportedRows);
+            entry.Elements = null;
+        }
     }
 
     private void CountBytes(SliceIndex index, long change)

@@ -51,11 +51,11 @@ internal sealed class CallNotices(Notifications notifications)
         _events.Add(notifications.OfSubkeys(eventName, name, subkeys));
 
     /// <summary>A key came into being; that is told ahead of what the commands say that made it.</summary>
-    public void AddNew(int position, byte[] name)
+    public void AddNew(int position, ReadOnlySpan<byte> name)
     {
         if (AreWanted(KeyspaceEvents.New))
         {
-            _events.Insert(Math.Min(position, _events.Count), new CallEvent(KeyspaceEvents.New, "new", name));
+            _events.Insert(Math.Min(position, _events.Count), new CallEvent(KeyspaceEvents.New, "new", name.ToArray()));
         }
     }
 
@@ -68,13 +68,22 @@ internal sealed class CallNotices(Notifications notifications)
         }
     }
 
+    /// <inheritdoc cref="AddChange(byte[])"/>
+    public void AddChange(KeyEntry entry)
+    {
+        if (notifications.Observer.IsWatching)
+        {
+            _changes.Add(entry.NameSpan.ToArray());
+        }
+    }
+
     /// <summary>The time of a key was up. Of a copy its holder tells that.</summary>
     public void AddExpired(KeyEntry entry)
     {
-        AddChange(entry.Name);
+        AddChange(entry);
         if (notifications.Peers.TryTellExpiry(this, KeyEventKinds.Expired, entry))
         {
-            Add(KeyspaceEvents.Expired, "expired", entry.Name);
+            Add(KeyspaceEvents.Expired, "expired", entry.NameSpan);
         }
     }
 
@@ -84,7 +93,7 @@ internal sealed class CallNotices(Notifications notifications)
     /// <param name="subkeys">Their names; null when nobody wants them.</param>
     public void AddExpiredElements(KeyEntry entry, KeyType type, List<byte[]>? subkeys)
     {
-        AddChange(entry.Name);
+        AddChange(entry);
         KeyEventKinds kind = entry.HasContent ? KeyEventKinds.ElementsExpired : KeyEventKinds.LastElementsExpired;
         if (!notifications.Peers.TryTellExpiry(this, kind, entry, type))
         {

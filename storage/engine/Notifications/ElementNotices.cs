@@ -47,7 +47,7 @@ internal static class ElementNotices
     private static void Note(ChangeSubscriptions subscriptions, ChangeSubscription subscription, CallEffects effects, ChangeCauses causes)
     {
         RecordKind kind = subscription.Kind!;
-        SliceFeed? sliceOf(KeyEntry entry) => !entry.IsHidden && subscriptions.IsFollowed(entry.Partition) && subscription.Follows(entry.Name) && subscription.Concerns(entry)
+        SliceFeed? sliceOf(KeyEntry entry) => !entry.IsHidden && subscriptions.IsFollowed(entry.Partition) && subscription.Follows(entry.NameSpan) && subscription.Concerns(entry)
             ? subscription.SliceOf(StoredName.SpaceOf(entry.Name), entry.Partition)
             : null;
 

@@ -37,8 +37,6 @@ internal readonly struct BundleColumn
         at += ((rows * _width) + 7) / 8;
     }
 
-    private BundleColumn(in BundleColumn column, ulong minimum) => (this, _minimum) = (column, minimum);
-
     public bool IsConstant => _width == 0;
 
     /// <returns>False if all numbers are zero; nothing is written then.</returns>
@@ -90,25 +88,4 @@ internal readonly struct BundleColumn
         ulong word = BinaryPrimitives.ReadUInt64LittleEndian(bundle.AsSpan(_start + (bit >> 3), sizeof(ulong))) >> (bit & 7);
         return _minimum + ((word & (ulong.MaxValue >> (64 - _width))) << _shift);
     }
-
-    /// <summary>Reads the numbers of adjacent rows.</summary>
-    public void Read(ReadOnlySpan<byte> bundle, int row, Span<ulong> numbers)
-    {
-        (ulong minimum, int width, int shift) = (_minimum, _width, _shift);
-        if (width == 0)
-        {
-            numbers.Fill(minimum);
-            return;
-        }
-
-        ulong mask = ulong.MaxValue >> (64 - width);
-        bundle = bundle[_start..];
-        for (int i = 0, bit = row * width; i < numbers.Length; i++, bit += width)
-        {
-            numbers[i] = minimum + (((BinaryPrimitives.ReadUInt64LittleEndian(bundle.Slice(bit >> 3, sizeof(ulong))) >> (bit & 7)) & mask) << shift);
-        }
-    }
-
-    /// <summary>The column in which each number is larger by an amount.</summary>
-    public BundleColumn Plus(ulong amount) => new(this, _minimum + amount);
 }

@@ -15,7 +15,7 @@ internal sealed class BundleReader
     public const int ExpandedRowBytes = 24;
 
     /// <summary>Room for the longest suffix or payload, and what decoding writes beyond it.</summary>
-    private const int StringRoom = (PackedElements.BytesMax / 2) + 32;
+    private const int StringRoom = PackedElements.ElementBytesMax + 32;
 
     [ThreadStatic]
     private static BundleReader? _ofThread;
@@ -367,7 +367,7 @@ internal sealed class BundleReader
         return _entry.Length;
     }
 
-    /// <summary>The start and length of a decoded string, in four bytes, because each write to a bundle allocates two for every row.</summary>
+    /// <summary>The start and length of a decoded string, in four bytes.</summary>
     private readonly struct Slice(int start, int length)
     {
         private const int LengthBits = 10;

@@ -83,43 +83,6 @@ internal readonly struct BundleStrings
         return parts;
     }
 
-    /// <summary>Writes this column with the edits of a section, in the same coding and with the same prefix.</summary>
-    /// <param name="section">The section.</param>
-    /// <param name="strings">The strings of its edits, concatenated.</param>
-    /// <param name="bounds">Where each begins, and where the last ends.</param>
-    /// <param name="numbers">Scratch space for one number each.</param>
-    /// <param name="writer">Receives the column.</param>
-    /// <returns>The parts that are present; null if a string does not fit, or the coding has yet to be chosen.</returns>
-    public int? TrySplice(in SplicedSection section, ReadOnlySpan<byte> strings, ReadOnlySpan<int> bounds, Span<ulong> numbers, RecordWriter writer)
-    {
-        ReadOnlySpan<byte> prefix = section.Bundle.AsSpan(_prefix, _prefixLength);
-        bool fits = section.Old.Count >= CodedFrom || section.Numbers.Length < CodedFrom;
-        for (int i = 0; i < numbers.Length && fits; i++)
-        {
-            ReadOnlySpan<byte> text = strings[bounds[i]..bounds[i + 1]];
-            fits = text.StartsWith(prefix) && TryCode(text[prefix.Length..], out numbers[i]);
-        }
-
-        if (!fits)
-        {
-            return null;
-        }
-
-        int stride = _stride;
-        Span<ulong> column = _coding == Coding.Raw ? SpliceEnds(section, numbers, ref stride) : section.Merge(_numbers, numbers);
-        int parts = WriteHeader(_coding, stride, prefix, writer) | (BundleColumn.TryWrite(column, writer) ? HasNumbers : 0);
-        for (int i = 0, edit = 0; i < section.Pieces.Length && _coding == Coding.Raw; i++)
-        {
-            BundlePiece piece = section.Pieces[i];
-            int row = piece.Start - section.Old.First;
-            writer.WriteBytes(piece.IsEdit
-                ? strings[(bounds[edit] + prefix.Length)..bounds[++edit]]
-                : section.Bundle.AsSpan(_raw)[StartOf(section.Bundle, row)..EndOf(section.Bundle, row + piece.Count - 1)]);
-        }
-
-        return parts;
-    }
-
     /// <summary>About the length of all strings.</summary>
     public int EstimateBytes(byte[] bundle, int rows) =>
         (rows * _prefixLength) + (_coding == Coding.Raw ? EndOf(bundle, rows - 1) : rows * (_coding == Coding.Binary ? _stride : sizeof(ulong)));
@@ -219,39 +182,6 @@ internal readonly struct BundleStrings
 
         number = _coding == Coding.Raw ? (ulong)rest.Length : ReadBigEndian(rest);
         return _coding == Coding.Raw || rest.Length == _stride;
-    }
-
-    /// <summary>The numbers of a raw column with its edits. The stride drops to the shortest of those.</summary>
-    private Span<ulong> SpliceEnds(in SplicedSection section, Span<ulong> lengths, scoped ref int stride)
-    {
-        if (_numbers.IsConstant && EndOf(section.Bundle, row: 0) == _stride && !lengths.ContainsAnyExcept((ulong)_stride))
-        {
-            return [];
-        }
-
-        foreach (ulong length in lengths)
-        {
-            stride = Math.Min(stride, (int)length);
-        }
-
-        // Each number is the sum of what the strings up to its own have beyond the stride.
-        Span<ulong> numbers = section.Gather(_numbers, lengths);
-        (int row, ulong sum, ulong gain) = (0, 0, (ulong)(_stride - stride));
-        foreach (BundlePiece piece in section.Pieces)
-        {
-            int first = piece.Start - section.Old.First;
-            ulong offset = piece.IsEdit ? sum - (ulong)_stride : sum - (first == 0 ? 0 : _numbers.Read(section.Bundle, first - 1));
-            foreach (ref ulong number in numbers.Slice(row, piece.Count))
-            {
-                offset += gain;
-                number += offset;
-                sum = number;
-            }
-
-            row += piece.Count;
-        }
-
-        return numbers;
     }
 
     private int StartOf(byte[] bundle, int row) => row == 0 ? 0 : EndOf(bundle, row - 1);

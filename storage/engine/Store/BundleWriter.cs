@@ -7,7 +7,7 @@ using static Marekvs.Storage.Engine.ElementBundle;
 namespace Marekvs.Storage.Engine;
 
 /// <summary>Encodes an <see cref="ElementBundle"/>.</summary>
-internal sealed partial class BundleWriter
+internal sealed class BundleWriter
 {
     private const int RowsMax = Limits.BundledRecordsMax;
     private const ulong NoSource = ulong.MaxValue;
@@ -19,6 +19,7 @@ internal sealed partial class BundleWriter
     private readonly RecordWriter _names = new();
     private readonly RecordWriter _payloads = new();
     private readonly RecordWriter _entry = new(64);
+    private readonly byte[] _page = new byte[BlockSlabs.BlockBytesMax];
     private readonly Row[] _rows = new Row[RowsMax];
     private readonly ulong[] _numbers = new ulong[Columns * RowsMax];
     private readonly int[] _nameBounds = new int[RowsMax + 1];
@@ -36,14 +37,10 @@ internal sealed partial class BundleWriter
         }
 
         BundleWriter writer = _ofThread ??= new BundleWriter();
-        if (elements.Edited is not { } edited || !writer.TrySplice(types, edited))
-        {
-            Span<Row> rows = writer._rows.AsSpan(0, elements.Count);
-            writer.Collect(elements.IsView ? Expand(elements) : elements, rows);
-            writer.Write(types, rows);
-            rows.Clear();
-        }
-
+        Span<Row> rows = writer._rows.AsSpan(0, elements.Count);
+        writer.Collect(elements, rows);
+        writer.Write(types, rows);
+        rows.Clear();
         elements.NoteBundleBytes(writer._bundle.Length);
         return writer._bundle.Written;
     }
@@ -78,10 +75,11 @@ internal sealed partial class BundleWriter
     private void Collect(ElementTree elements, Span<Row> rows)
     {
         _newest = default;
+        elements.Rows.Page.CopyTo(_page);
         ElementTree.Position at = elements.First();
         foreach (ref Row row in rows)
         {
-            if (Collect(at.Block, at.Place, ref row) is var latest && latest.Stamp > _newest.Stamp)
+            if (Collect(at.Leaf?.Block ?? _page, at.Place, ref row) is var latest && latest.Stamp > _newest.Stamp)
             {
                 _newest = latest;
             }

@@ -69,20 +69,14 @@ internal static class ElementBundle
     /// <summary>No dot or insertion is newer than this.</summary>
     public static Stamp NewestIn(ReadOnlySpan<byte> bundle) => new(BinaryPrimitives.ReadUInt64LittleEndian(bundle));
 
-    /// <summary>Validates a bundle and decodes it into elements that can be changed, all marked as stored.</summary>
+    /// <summary>Validates a bundle and decodes it into elements that can be changed.</summary>
     /// <exception cref="RecordFormatException">The bundle is damaged.</exception>
-    public static ElementTree Expand(KeyTypeCatalog types, ReadOnlySpan<byte> bundle) =>
-        ExpandOpened(View(types, bundle, checksRows: true)?.View ?? throw Damaged());
-
-    /// <summary>The elements of a packed key, to be changed: a view with its own copy of the bundle, unless they are very few.</summary>
-    public static ElementTree Open(KeyTypeCatalog types, ReadOnlySpan<byte> bundle)
+    public static ElementTree Expand(KeyTypeCatalog types, ReadOnlySpan<byte> bundle)
     {
-        BundleReader reader = BundleReader.OfThread.Open(types, bundle);
-        return reader.Count >= ElementTree.MeasuredFrom ? new ElementTree(new BundleReader().Open(types, bundle)) : ExpandOpened(reader);
+        ElementTree elements = View(types, bundle, checksRows: true) ?? throw Damaged();
+        elements.Expand();
+        return elements;
     }
-
-    /// <summary>The elements of a view as a tree or a packed block, with their marks.</summary>
-    public static ElementTree Expand(ElementTree view) => Expand(view.View!, view.Edited);
 
     /// <summary>A view of a bundle from the store, valid until the thread opens another.</summary>
     /// <param name="types">Knows the kinds of its elements.</param>
@@ -124,46 +118,5 @@ internal static class ElementBundle
     {
         string name = Uri.EscapeDataString(Encoding.UTF8.GetString(StoredName.ForClients(storedName)));
         return new StorageException($"The key \"{name}\" is damaged; delete it, or restore the data directory from a backup.", Damaged());
-    }
-
-    private static ElementTree ExpandOpened(BundleReader bundle)
-    {
-        ElementTree elements = Expand(bundle, edited: null);
-        elements.NoteBundleBytes(bundle.Bundle.Length);
-        return elements;
-    }
-
-    private static ElementTree Expand(BundleReader bundle, EditedBundle? edited)
-    {
-        int count = edited?.Count ?? bundle.Count;
-        Span<byte> packed = stackalloc byte[PackedElements.BytesMax];
-        PackedElements.Empty.CopyTo(packed);
-        int end = PackedElements.First;
-        ElementTree? tree = null;
-        if (count > ElementNode.Fanout)
-        {
-            (tree = new ElementTree()).Unpack();
-        }
-
-        ElementTree.Position last = default;
-        for (int row = 0; row < count; row++)
-        {
-            ElementTree.Position at = edited?[row] ?? new ElementTree.Position(bundle, row);
-            ReadOnlySpan<byte> suffix = at.SuffixBytes;
-            (RecordState state, ElementMarks marks) = at.IsInBundle ? (bundle.BorrowStateAt(at.Index), ElementMarks.Stored) : (at.State, at.Marks);
-            if (tree is null && PackedElements.SizeOf(packed, suffix, state) is int size && end + size <= packed.Length)
-            {
-                PackedElements.Put(packed, end, suffix, state, marks);
-                end += size;
-            }
-            else
-            {
-                tree ??= new ElementTree(packed[..end].ToArray(), row);
-                ElementTree.Position place = last.Leaf is { } leaf ? new(leaf, ~(last.Index + 1)) : tree.Find(suffix);
-                last = tree.Add(place, suffix, state, marks);
-            }
-        }
-
-        return tree ?? new ElementTree(packed[..end].ToArray(), count);
     }
 }

@@ -62,13 +62,13 @@ internal sealed class ChangeSubscription(IChangeSubscriber subscriber, FeedBackl
 
     public void LoadFilter(IStore store) => _filter = _filter is not null && store.Get(Keys.AllNodeRows.From) is { } stored ? KeyFilter.Read(stored) : _filter;
 
-    public bool Follows(byte[] storedName) => _filter?.Matches(storedName) != false;
+    public bool Follows(ReadOnlySpan<byte> storedName) => _filter?.Matches(storedName) != false;
 
     public bool Follows(int space) => _filter is not { } filter || filter.Space == space;
 
     /// <summary>Whether a key has elements of its <see cref="Kind"/>, or may have had some.</summary>
     public bool Concerns(KeyEntry entry) =>
-        Kind is null || entry.Elements?.CountOf(Kind.Tag) > 0 || (_hasSlices && Find(StoredName.SpaceOf(entry.Name), entry.Partition) is { IsBlank: false });
+        Kind is null || entry.Elements?.CountOf(Kind.Tag) > 0 || (_hasSlices && Find(entry.Space, entry.Partition) is { IsBlank: false });
 
     public SliceFeed[] In(ushort partition) => Volatile.Read(ref _slices[partition]);
 

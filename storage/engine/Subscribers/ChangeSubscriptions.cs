@@ -104,9 +104,9 @@ internal sealed class ChangeSubscriptions(ChangeSubscription[] all, PartitionTab
             foreach (ChangeSubscription subscription in all)
             {
                 if ((subscription.Kind is null || (!skipsElementFollowers && subscription.Concerns(entry))) &&
-                    subscription.Follows(entry.Name) && IsFollowed(entry.Partition))
+                    subscription.Follows(entry.NameSpan) && IsFollowed(entry.Partition))
                 {
-                    subscription.SliceOf(StoredName.SpaceOf(entry.Name), entry.Partition).Note(entry.Name, causes);
+                    subscription.SliceOf(entry.Space, entry.Partition).Note(entry.Name, causes);
                 }
             }
         }

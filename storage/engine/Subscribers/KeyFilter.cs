@@ -37,7 +37,7 @@ internal sealed class KeyFilter(int space, byte[][] prefixes)
         return writer.ToArray();
     }
 
-    public bool Matches(byte[] storedName)
+    public bool Matches(ReadOnlySpan<byte> storedName)
     {
         foreach (byte[] prefix in prefixes)
         {

@@ -37,9 +37,9 @@ internal sealed class KeyWaiters(Lock shardLock)
     /// <summary>A key has changed: whoever waits for it gets a turn.</summary>
     /// <param name="name">The key.</param>
     /// <param name="type">What it holds now, or null when it is gone.</param>
-    public void Offer(byte[] name, KeyType? type)
+    public void Offer(ReadOnlySpan<byte> name, KeyType? type)
     {
-        if (_queues.TryGetValue(name, out WaitQueue? queue))
+        if (_queues.GetAlternateLookup<ReadOnlySpan<byte>>().TryGetValue(name, out WaitQueue? queue))
         {
             queue.Offer(type);
         }

@@ -30,18 +30,18 @@ internal sealed class KeyWatches
     }
 
     /// <summary>A key was changed.</summary>
-    public void Change(byte[] name)
+    public void Change(ReadOnlySpan<byte> name)
     {
-        if (_byName.TryGetValue(name, out List<KeyWatch>? watches))
+        if (_byName.GetAlternateLookup<ReadOnlySpan<byte>>().TryGetValue(name, out List<KeyWatch>? watches))
         {
             watches.ForEach(watch => watch.Change());
         }
     }
 
     /// <summary>A key is gone. Who began to watch when its time was up already sees no change.</summary>
-    public void ChangeExisting(byte[] name)
+    public void ChangeExisting(ReadOnlySpan<byte> name)
     {
-        if (_byName.TryGetValue(name, out List<KeyWatch>? watches))
+        if (_byName.GetAlternateLookup<ReadOnlySpan<byte>>().TryGetValue(name, out List<KeyWatch>? watches))
         {
             ChangeExisting(watches);
         }

@@ -1,0 +1,40 @@
+namespace Marekvs.Storage.Engine;
+
+/// <summary>
+/// The entries that a shard lends to one write. A borrowed entry stands in the index like any other, but its key keeps its block.
+/// When the write ends, the block is updated in place and the entry serves the next key.
+/// </summary>
+/// <remarks>An entry that has become too large or complex for a block stays in the index, and so does one that is pinned
+/// or kept (<see cref="KeyEntry.Keep"/>).</remarks>
+internal sealed class KeyLoans(Shard shard, KeyTypeCatalog types)
+{
+    /// <summary>Further keys of one write get entries of their own.</summary>
+    private const int LoansMax = 32;
+
+    private readonly BlockEntry?[] _loans = new BlockEntry?[LoansMax];
+    private int _count;
+    private bool _isOpen;
+
+    /// <summary>A write begins. It must call <see cref="End"/> before it releases the shard's lock.</summary>
+    public void Begin() => _isOpen = true;
+
+    /// <summary>The next free loan; null outside a write, or if there are no more.</summary>
+    public BlockEntry? Next => _isOpen && _count < LoansMax ? _loans[_count] ??= new BlockEntry(types) : null;
+
+    /// <summary>The entry of <see cref="Next"/> is in the index now.</summary>
+    public void Take(BlockEntry loan)
+    {
+        (loan.Entry.Loan, loan.OpenedDeadline) = (loan, loan.Entry.Deadline);
+        _count++;
+    }
+
+    /// <summary>Takes all entries back.</summary>
+    public void End()
+    {
+        // The last first, since removing the last entry of the index moves no other.
+        for (_isOpen = false; _count > 0; _count--)
+        {
+            shard.Return(_loans[_count - 1]!);
+        }
+    }
+}
