@@ -8,10 +8,9 @@ using Marekvs.Modules.Lists;
 using Marekvs.Modules.Sets;
 using Marekvs.Modules.Strings;
 using Marekvs.Modules.Zsets;
-using Marekvs.Storage.Engine;
 using Marekvs.Testing;
 
-namespace Marekvs.EndToEnd;
+namespace Marekvs.Storage.Engine.Tests;
 
 /// <summary>Requests on small keys leave no garbage.</summary>
 [TestClass]
