@@ -337,7 +337,7 @@ internal sealed class Dispatcher
         {
             return session.Transaction.IsRunning
                 ? keyspace.Execute(session.Transaction.Commands, session, session.Writer, session.Ticket)
-                : keyspace.Execute(entry.Spec, args, session, session.Writer, session.Ticket);
+                : keyspace.Execute(entry.Spec, args, session, session.Writer, session.Ticket, session.HashedKey);
         }
         finally
         {

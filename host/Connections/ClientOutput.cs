@@ -4,6 +4,7 @@ using System.IO.Pipelines;
 using System.Numerics;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Resp;
+using Marekvs.Host.Sockets;
 
 namespace Marekvs.Host.Connections;
 
@@ -66,6 +67,13 @@ internal sealed class ClientOutput(Session session, PipeWriter pipe)
     /// <returns>False when the client takes nothing any more.</returns>
     public bool Send(ReadOnlySpan<byte> bytes, RespWriter? writer = null)
     {
+        if (!_isSending && !_isBroken && bytes.Length is > 0 and <= Limits.ReplyPartBytes && pipe is SocketWriter socket)
+        {
+            int sent = socket.TrySend(bytes);
+            CountSent(sent);
+            bytes = bytes[sent..];
+        }
+
         int parts = 0;
         long before = session.Buffers.QueuedBytes;
         try

@@ -20,6 +20,9 @@ namespace Marekvs.Host.Connections;
 /// </summary>
 internal sealed class ConnectionLoop
 {
+    /// <summary>The commands of a pipeline share a reading of the time of day, which is renewed at this rate.</summary>
+    private const int ClockReadsPerSecond = 10_000;
+
     /// <summary>How often a client that is kept from sending looks whether there is room again.</summary>
     private static readonly TimeSpan ReadAheadRetry = TimeSpan.FromSeconds(1);
 
@@ -32,8 +35,9 @@ internal sealed class ConnectionLoop
     private readonly RespReader _reader;
     private readonly ConnectionBuffers _buffers;
     private readonly Turn _turn;
+    private readonly ReadyInput _ready;
+    private readonly long _sharedClockTicks;
     private long _syncedPosition;
-    private int _foreseen;
     private bool _isTrusted;
 
     // The last pipeline took a glance. If the next does too, its keys are fetched while the owners are at work.
@@ -59,6 +63,8 @@ internal sealed class ConnectionLoop
         _reader = new RespReader { MayGrow = () => session.Clients.Memory.Budget.HasRoomForRequest };
         _buffers = new ConnectionBuffers(session, _reader, _input);
         _turn = new Turn(session.Clients.Time);
+        _ready = new ReadyInput(this);
+        _sharedClockTicks = session.Clients.Time.TimestampFrequency / ClockReadsPerSecond;
         (_pipe as SocketReader)?.LimitSegments(() => session.Clients.Memory.PartBytes);
         session.Ticket.NextKeys = () => PipelineKeys.List(session, _input.Segment.Span, _input.Offset);
         session.Clients.Memory.Room.Pace(Limits.ConnectionBytes);
@@ -66,6 +72,10 @@ internal sealed class ConnectionLoop
 
     private static ReadOnlySpan<byte> Evicted =>
         "-OOM the connection is closed for lack of memory; commands without a reply may have been executed\r\n"u8;
+
+    /// <summary>Whether replies must wait until the connection's writes are on disk.</summary>
+    private bool NeedsSync => _session.Ticket.JournalPosition > _syncedPosition && _dispatcher.Keyspace is { } keyspace &&
+        (keyspace.SyncBeforeReply || _session.Ticket.RequiresSync);
 
     /// <summary>Serves until the client leaves or is closed, and has its last replies.</summary>
     public async Task RunAsync()
@@ -75,8 +85,8 @@ internal sealed class ConnectionLoop
             Step next;
             do
             {
-                Begin(await _turn.Watch(_pipe.ReadAsync()));
-                while ((next = await _turn.Watch(ServeAsync())) == Step.Rest && !_session.IsKilled)
+                Step? ran = await _ready.ServeAsync();
+                for (; (next = await _turn.Watch(ServeAsync(ran))) == Step.Rest && !_session.IsKilled; ran = null)
                 {
                     if (SocketPoller.Current is { } own && _turn.IsAlone(own.Switches))
                     {
@@ -96,7 +106,6 @@ internal sealed class ConnectionLoop
 
                 if (next == Step.Send)
                 {
-                    // Here too, where to wait allocates nothing.
                     if (SocketPoller.Current is { } poller)
                     {
                         await poller.WhenRepliesGoOut();
@@ -143,12 +152,40 @@ internal sealed class ConnectionLoop
         await _output.EndAsync();
     }
 
+    /// <summary>Begins the next read, for <see cref="ReadyInput"/>.</summary>
+    public ValueTask<ReadResult> ReadAsync() => _turn.Watch(_pipe.ReadAsync());
+
+    /// <summary>Runs what was read.</summary>
+    /// <param name="read">The input.</param>
+    /// <param name="ran">How the burst has ended; null if none has run.</param>
+    /// <returns>Whether all has run, and only <see cref="TrySendAll"/> is left to do.</returns>
+    public bool TryRunAll(in ReadResult read, out Step? ran)
+    {
+        Begin(read);
+        ran = _output.IsFull ? null : RunBurst();
+        if (ran != Step.Next || !_input.IsUsedUp || _input.HasEnded || _buffers.IsInLargeRequest || _session.LateReply is not null ||
+            !_session.Announced.IsCompleted || _session.Pushes.Bytes > 0 || _session.Ticket.IsStreaming || NeedsSync)
+        {
+            return false;
+        }
+
+        _buffers.CountReleased(_input.Release(_pipe));
+        return true;
+    }
+
+    /// <returns>False when the connection is to end.</returns>
+    public bool TrySendAll()
+    {
+        bool isOpen = SendReplies() && !_session.IsClosing;
+        _session.Buffers.RoundTrips += _reader.IsInCommand ? 0 : 1;
+        return isOpen;
+    }
+
     private void Begin(in ReadResult read)
     {
         _input.Take(read);
         _session.Ticket.ForgetGlances();
         _session.Buffers.IsInputStuck = false;
-        _foreseen = 0;
         _session.Traffic.CountRead(_input.Length);
         int before = _session.QueryBytes;
         _session.QueryBytes = (int)Math.Min(_input.Length + _reader.HeldBytes, int.MaxValue);
@@ -184,14 +221,15 @@ internal sealed class ConnectionLoop
     }
 
     /// <summary>Serves what was read, and what came meanwhile.</summary>
+    /// <param name="ran">How its first burst has ended, if that has run.</param>
     /// <returns>Send when all has run and its last replies are due, Rest when others are due before what is left, Close
     /// when the connection is to end.</returns>
-    private async ValueTask<Step> ServeAsync()
+    private async ValueTask<Step> ServeAsync(Step? ran)
     {
-        while (true)
+        for (; ; ran = null)
         {
             // A command that has waited for its turn runs whatever its client does: others wait behind it.
-            if (_output.IsFull && _unfinished == Step.Next)
+            if (ran is null && _output.IsFull && _unfinished == Step.Next)
             {
                 _session.Routing.Unlock();
                 if (!await WaitForClientAsync())
@@ -200,7 +238,7 @@ internal sealed class ConnectionLoop
                 }
             }
 
-            Step step = RunBurst();
+            Step step = ran ?? RunBurst();
             if (step == Step.Close)
             {
                 _session.Leave();
@@ -272,7 +310,6 @@ internal sealed class ConnectionLoop
                     break;
                 }
 
-                _foreseen = 0;
                 if (_turn.Spend(Turn.Receipt, _session.Tally.LastAt))
                 {
                     step = Step.Rest;
@@ -296,23 +333,32 @@ internal sealed class ConnectionLoop
     {
         int offset = _input.Offset;
         int partBytes = _session.Clients.Memory.PartBytes;
+        (CallTicket ticket, long sharedUntil) = (_session.Ticket, long.MinValue);
+        PipelineLookahead lookahead = default;
         Step step = Step.Next;
         while (step == Step.Next && offset < span.Length)
         {
+            int start = offset;
             ReadStatus status = _reader.Read(span, ref offset);
             if (status is ReadStatus.Command or ReadStatus.Dropped)
             {
-                if (offset > _foreseen && offset < span.Length && status == ReadStatus.Command && !_hasGlanced && !_session.Ticket.HasGlances &&
-                    _dispatcher.Keyspace is { } keyspace)
+                if (status == ReadStatus.Command && !_hasGlanced && !ticket.HasGlances && _dispatcher.Keyspace is { } keyspace)
                 {
-                    _foreseen = PipelineKeys.Fetch(keyspace, _session, _reader.Args(span), span, offset);
+                    _session.HashedKey = lookahead.Advance(keyspace, _session, span, _reader.IsHeld ? -1 : start, offset);
                 }
 
-                _hasGlanced = _session.Ticket.HasGlances;
+                if (_session.Tally.LastAt > sharedUntil)
+                {
+                    ticket.ShareClock();
+                    sharedUntil = _session.Tally.LastAt + _sharedClockTicks;
+                }
+
+                _hasGlanced = ticket.HasGlances;
                 _input.Offset = offset;
                 step = status == ReadStatus.Command
                     ? _dispatcher.Dispatch(_session, _reader.Args(span), span[offset..])
                     : _dispatcher.RejectUnread(_session);
+                _session.HashedKey = default;
                 EndQueuedRequest(step);
                 if (!_isTrusted)
                 {
@@ -332,6 +378,7 @@ internal sealed class ConnectionLoop
             }
         }
 
+        ticket.EndSharedClock();
         _input.Offset = offset;
         return step;
     }
@@ -518,8 +565,7 @@ internal sealed class ConnectionLoop
             return !_session.IsKilled;
         }
 
-        bool isSafe = _session.Ticket.JournalPosition <= _syncedPosition || _dispatcher.Keyspace is not { } keyspace ||
-            !(keyspace.SyncBeforeReply || _session.Ticket.RequiresSync) || await TrySyncAsync(keyspace);
+        bool isSafe = !NeedsSync || await TrySyncAsync(_dispatcher.Keyspace!);
         do
         {
             if (!SendReplies() || (_session.Ticket.IsStreaming && _output.IsFull && !await WaitForClientAsync()))

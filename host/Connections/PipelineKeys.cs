@@ -6,42 +6,10 @@ using Marekvs.Storage.Engine;
 
 namespace Marekvs.Host.Connections;
 
-/// <summary>Has the keys of commands brought near that a client has sent behind the one that runs. They are taken to be
+/// <summary>Loads the keys of the commands that a client has sent behind one that waits for its own. They are taken to be
 /// like the last, as those of a pipeline mostly are; a wrong guess costs only time.</summary>
 internal static class PipelineKeys
 {
-    /// <summary>After so many commands with one key, as for a queue, no others are expected.</summary>
-    private const int SameKeysMax = 4;
-
-    /// <summary>Fetches them from memory, and the key of the current command.</summary>
-    /// <returns>Where the commands end that were looked at.</returns>
-    public static int Fetch(Keyspace keyspace, Session session, CommandArgs current, ReadOnlySpan<byte> received, int at)
-    {
-        bool writes = IsLast(session, CommandFlags.Write) || IsLast(session, CommandFlags.RunsCommands);
-        KeysAhead keys = writes ? keyspace.LookAheadOfWrites() : keyspace.LookAhead();
-        int keyAt = KeyAt(session);
-        scoped ReadOnlySpan<byte> last = keyAt < current.Count ? current[keyAt] : default;
-        keys.Add(last);
-        for (int i = 1, same = 1; i < KeysAhead.Together && RespReader.TryPeek(received, ref at, out var key, keyAt); i++)
-        {
-            same = key.SequenceEqual(last) ? same + 1 : 1;
-            last = key;
-            if (same == SameKeysMax)
-            {
-                at = received.Length;
-                break;
-            }
-
-            if (same == 1 && !key.IsEmpty)
-            {
-                keys.Add(key);
-            }
-        }
-
-        keys.Fetch();
-        return at;
-    }
-
     /// <summary>Lists them, for <see cref="CallTicket.NextKeys"/>.</summary>
     public static List<byte[]> List(Session session, ReadOnlySpan<byte> received, int at)
     {
@@ -107,7 +75,7 @@ internal static class PipelineKeys
     }
 
     /// <summary>The keys of a script stand behind its name and their number.</summary>
-    private static int KeyAt(Session session) => IsLast(session, CommandFlags.RunsCommands) ? 3 : 1;
+    public static int KeyAt(Session session) => IsLast(session, CommandFlags.RunsCommands) ? 3 : 1;
 
     private static bool IsLast(Session session, CommandFlags flag) => session.LastCommand?.Spec.Has(flag) == true;
 }

@@ -258,7 +258,8 @@ internal sealed class Session : IRoutedSession, IClientSession, IThreadPoolWorkI
     /// <summary>Completes when other nodes know of its subscriptions. No output is sent before.</summary>
     public Task Announced { get; private set; } = Task.CompletedTask;
 
-    private Task<byte[]>? LateReply { get; set; }
+    /// <summary>The reply that comes later, if there is one.</summary>
+    public Task<byte[]>? LateReply { get; private set; }
 
     /// <summary>Whether it is being closed without regard to its replies.</summary>
     public bool IsKilled => _isKilled;
@@ -353,6 +354,9 @@ internal sealed class Session : IRoutedSession, IClientSession, IThreadPoolWorkI
 
     /// <inheritdoc/>
     public void HoldReply(Task done) => ReplyLater(HoldAsync(LateReply, done));
+
+    /// <summary>The key of the command that is being dispatched, if it was hashed ahead.</summary>
+    public HashedKey HashedKey { get; set; }
 
     /// <summary>Takes the reply that comes later, if there is one.</summary>
     public Task<byte[]>? TakeLateReply()

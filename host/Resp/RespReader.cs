@@ -75,6 +75,9 @@ internal sealed class RespReader
     /// <summary>Whether it has read the beginning of a command, and needs the rest.</summary>
     public bool IsInCommand => _state != State.Idle;
 
+    /// <summary>Whether the arguments of the last command lie in the reader's own buffer, and not in the chunk.</summary>
+    public bool IsHeld => _isHeld;
+
     /// <summary>Bytes one command may take while it is collected, where its arguments lie included.</summary>
     public long HeldBytesMax
     {

@@ -21,6 +21,10 @@ internal sealed class SocketWriter : PipeWriter
 
     public void Tell(SocketNews news) => _flush.Tell(news);
 
+    /// <summary>Sends without a copy. No flush may be running. An error is left for the flush of the rest to find.</summary>
+    /// <returns>The bytes that the system has taken.</returns>
+    public int TrySend(ReadOnlySpan<byte> bytes) => _filled > 0 || _hasEnded ? 0 : _socket.Send(bytes, SocketFlags.None, out _);
+
     public override Memory<byte> GetMemory(int sizeHint = 0) => WithRoomFor(sizeHint).AsMemory(_filled);
 
     public override Span<byte> GetSpan(int sizeHint = 0) => WithRoomFor(sizeHint).AsSpan(_filled);

@@ -7,6 +7,8 @@ namespace Marekvs.Modules.Zsets;
 /// <summary>ZADD, ZINCRBY, ZREM, ZSCORE, ZMSCORE, ZCARD.</summary>
 internal static class ZsetMembers
 {
+    private const int ScoresOnStack = 8;
+
     internal static Reply Add(in CommandCall call) => Add(call, increments: false);
 
     internal static Reply Increment(in CommandCall call) => Add(call, increments: true);
@@ -100,7 +102,8 @@ internal static class ZsetMembers
             return error;
         }
 
-        double[] scores = new double[(call.Args.Count - first) / 2];
+        int count = (call.Args.Count - first) / 2;
+        Span<double> scores = count <= ScoresOnStack ? (stackalloc double[ScoresOnStack])[..count] : new double[count];
         for (int i = 0; i < scores.Length; i++)
         {
             if (!RedisNumber.TryParseDouble(call.Args[first + (2 * i)], out scores[i]))
@@ -122,7 +125,7 @@ internal static class ZsetMembers
     /// <param name="member">Which argument is the first member.</param>
     /// <param name="apart">How many arguments further on the next one stands.</param>
     internal static Reply Add(
-        in CommandCall call, Zset zset, AddOptions options, double[] scores, int member, int apart)
+        in CommandCall call, Zset zset, AddOptions options, scoped ReadOnlySpan<double> scores, int member, int apart)
     {
         long added = 0;
         long changed = 0;

@@ -544,12 +544,13 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
     /// <param name="session">The connection.</param>
     /// <param name="writer">Receives the reply.</param>
     /// <param name="ticket">The session's ticket.</param>
+    /// <param name="hashed">One of the arguments, if <see cref="KeysAhead"/> has hashed it.</param>
     /// <exception cref="StorageException">Data the command needs could not be read.</exception>
     public ExecuteOutcome Execute(
-        CommandSpec command, CommandArgs args, ISession session, RespWriter writer, CallTicket ticket) =>
+        CommandSpec command, CommandArgs args, ISession session, RespWriter writer, CallTicket ticket, HashedKey hashed = default) =>
         ticket is { WantsBuild: true }
             ? _largeKeys.Execute(command, args, session, writer, ticket)
-            : _runner.Execute(command, args, session, writer, ticket);
+            : _runner.Execute(command, args, session, writer, ticket, hashed);
 
     /// <summary>Completes, in the background, the commands that a node of format 3 has left in redo files. Call it once
     /// <see cref="KeyspaceOptions.Cluster"/> answers.</summary>

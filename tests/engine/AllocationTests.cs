@@ -31,7 +31,7 @@ public sealed class AllocationTests
     [DataRow("GET counter#")]
     [DataRow("HGET hash# 7")]
     [DataRow("SET string# short", "SET string# a-value-that-needs-a-larger-block")]
-    [DataRow("SET string# value EX 100", "EXPIRE string# 200")]
+    [DataRow("SET string# value EX 100", "EXPIRE string# 100")]
     [DataRow("SET new# value", "DEL new#")]
     [DataRow("INCR counter#")]
     [DataRow("HSET hash# 7 short 8 other", "HSET hash# 7 a-longer-value")]

@@ -49,7 +49,7 @@ internal sealed class CallRunner(
         "TRYAGAIN other nodes took too long with the keys of this command: it was not executed"u8;
 
     public ExecuteOutcome Execute(
-        CommandSpec command, CommandArgs args, ISession session, RespWriter writer, CallTicket ticket)
+        CommandSpec command, CommandArgs args, ISession session, RespWriter writer, CallTicket ticket, HashedKey hashed = default)
     {
         ThrowFailure(ticket);
         if (ticket.Read is { } read)
@@ -62,7 +62,9 @@ internal sealed class CallRunner(
         if (keys.Finder is null && keys.First > 0 && keys.Last == keys.First && args.Count > keys.First &&
             !work.RunsCommands && !ticket.TakesLong && ticket.Shards == 0)
         {
-            KeyIdentity key = data.Identify(args[keys.First]);
+            KeyIdentity key = hashed.Offset > 0 && hashed.Offset == args.Ranges[keys.First].Offset
+                ? new KeyIdentity(args[keys.First], KeyHash.PartitionOf(hashed.Hash), hashed.Hash)
+                : data.Identify(args[keys.First]);
             Shard shard = data.ShardOf(key.Partition);
             if (!ShardLocks.TryEnter(shard, ticket))
             {
@@ -215,7 +217,7 @@ internal sealed class CallRunner(
         using KeyPacking.Lending loans = data.Packing.BeginWrite(work.Writes ? mask : 0);
         Shard first = locks.First(mask);
         Dot dot = default;
-        Moment now = context.Times.Read();
+        Moment now = ReadClock(mask, ticket);
         if (work.Writes)
         {
             if (work.FindRefusal(refusals, ticket) is { IsEmpty: false } refusal)
@@ -320,6 +322,23 @@ internal sealed class CallRunner(
         }
 
         return Conclude(work, call, first, session, ticket);
+    }
+
+    /// <summary>Consecutive commands of a pipeline share one reading, unless a call in one of their shards has seen a later time.</summary>
+    private Moment ReadClock(ulong mask, CallTicket ticket)
+    {
+        if (ticket.SharedMoment is not { } now || !BitOperations.IsPow2(mask) || locks.First(mask).LastCallAt > now.Now)
+        {
+            now = context.Times.Read();
+            ticket.SharedMoment = ticket.SharesClock ? now : null;
+        }
+
+        for (; mask != 0; mask &= mask - 1)
+        {
+            locks.First(mask).LastCallAt = now.Now;
+        }
+
+        return now;
     }
 
     private static void Begin<TWork>(in TWork work, EngineCall call, Moment now, Dot dot, ISession session, CallTicket ticket)

@@ -198,6 +198,16 @@ public sealed class CallTicket : IValueTaskSource, IKeyWaiter
     /// <summary>The next commands may know of more than owners did when they were asked ahead.</summary>
     public void ForgetGlances() => Glances = null;
 
+    /// <summary>Lets the next commands share one new reading of the clock. They must all have been received.</summary>
+    public void ShareClock() => (SharesClock, SharedMoment) = (true, null);
+
+    /// <summary>Each command reads the clock again.</summary>
+    public void EndSharedClock() => (SharesClock, SharedMoment) = (false, null);
+
+    internal bool SharesClock { get; private set; }
+
+    internal Moment? SharedMoment { get; set; }
+
     /// <summary>Lets the session run nothing any more, from any thread: who enters a key afterwards sees all that it
     /// ever did there.</summary>
     public void Revoke() => _isRevoked = true;
@@ -451,6 +461,11 @@ public sealed class CallTicket : IValueTaskSource, IKeyWaiter
     /// <summary>Withdraws from the keys waited for; their shards are entered.</summary>
     internal void Withdraw()
     {
+        if (_waits.Count == 0)
+        {
+            return;
+        }
+
         foreach (WaitQueue queue in _waits)
         {
             queue.Remove(this);

@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.IO.Hashing;
 using System.Runtime.CompilerServices;
 using Marekvs.Abstractions.Records;
@@ -5,20 +6,26 @@ using Marekvs.Abstractions.Records;
 namespace Marekvs.Storage.Engine;
 
 /// <summary>
-/// Keys that commands will soon ask for. To find one means to wait for memory several times; of keys that are fetched
-/// together the waits overlap. So each step of the way is taken for all of them before the next.
+/// Prefetches the keys that commands will soon ask for. A lookup is a chain of cache misses. Each new key takes the keys before it one
+/// link further, so their misses overlap with each other, and with the commands that run in between.
 /// </summary>
+/// <remarks>No lock need be held: what is read may be out of date, and nothing depends on it.</remarks>
 public ref struct KeysAhead
 {
-    /// <summary>How many are fetched together; more are fetched in groups.</summary>
+    /// <summary>A key has been fetched when so many have been added after it.</summary>
+    public const int Distance = 4;
+
+    /// <summary>The keys that are worth loading from the store together.</summary>
     public const int Together = 16;
+
+    private const int RingSize = 8;
 
     private readonly KeyspaceData _data;
     private readonly bool _areWritten;
     private readonly CausalContext? _context;
-    private Addresses _addresses;
+    private Ring _ring;
     private LeaseHashes _leases;
-    private int _count;
+    private int _added;
     private int _leaseCount;
 
     /// <param name="data">The data.</param>
@@ -27,79 +34,106 @@ public ref struct KeysAhead
     internal KeysAhead(KeyspaceData data, bool areWritten = false, CausalContext? context = null) =>
         (_data, _areWritten, _context) = (data, areWritten, context);
 
+    /// <summary>The key that was added <see cref="Distance"/> before the last.</summary>
+    public readonly HashedKey Fetched => _ring[(_added - 1 - Distance) & (RingSize - 1)].Key;
+
     /// <summary>Adds a key.</summary>
     /// <param name="name">The key.</param>
+    /// <param name="offset">See <see cref="HashedKey.Offset"/>.</param>
     /// <returns>Its partition.</returns>
-    public ushort Add(scoped ReadOnlySpan<byte> name)
+    public ushort Add(scoped ReadOnlySpan<byte> name, int offset = 0)
     {
-        if (_count == Together || _leaseCount == Together)
-        {
-            Fetch();
-        }
-
         KeyIdentity key = _data.Identify(name);
-        if (_data.Indexes.Find(StoredName.SpaceOf(name), key.Partition) is { } index)
+        int space = StoredName.SpaceOf(name);
+        ref Address added = ref Advance();
+        (added.Key, added.Index) = (new HashedKey(offset, key.Hash), _data.Indexes.Find(space, key.Partition));
+        CacheLines.Fetch(added.Index, lines: 2);
+        if (_areWritten)
         {
-            Slice? slice = _areWritten ? _data.Partitions.Fetch(StoredName.SpaceOf(name), key.Partition) : null;
-            _addresses[_count++] = new Address(key.Hash, index, slice, slice is null ? 0 : XxHash3.HashToUInt64(name));
-            CacheLines.Fetch(index, lines: 2);
+            (added.Slice, added.DigestSeed) = (_data.Partitions.Fetch(space, key.Partition), XxHash3.HashToUInt64(name));
         }
 
         if (_context?.Presence.IsHere(key.Partition) == false)
         {
             _leases[_leaseCount++] = _context.Cluster.Leases!.HashOf(name);
+            FetchLeases(atLeast: Distance);
         }
 
         return key.Partition;
     }
 
-    /// <summary>Has the processor fetch what was added. No lock need be held: what is read may be out of date, and nothing
-    /// comes of it.</summary>
+    /// <summary>Takes the keys one link further without adding one.</summary>
+    public void Skip() => Advance();
+
+    /// <summary>Completes the keys that were added.</summary>
     public void Fetch()
     {
-        Span<Address> keys = _addresses[.._count];
-        foreach (ref Address key in keys)
+        for (int i = 0; i < Distance && _added > 0; i++)
         {
-            key.Index.FetchDirectory();
-            key.Slice?.Digest.Fetch(key.DigestSeed);
+            Advance();
         }
 
-        foreach (ref Address key in keys)
+        FetchLeases(atLeast: 1);
+    }
+
+    /// <returns>An empty place for the next key.</returns>
+    [UnscopedRef]
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private ref Address Advance()
+    {
+        ref Address key = ref Before(1);
+        key.Index?.FetchDirectory(key.Key.Hash);
+        key.Slice?.Digest.Fetch(key.DigestSeed);
+
+        key = ref Before(2);
+        key.Index?.PageOf(key.Key.Hash).Fetch();
+
+        key = ref Before(3);
+        if (key.Index is { } index)
         {
-            key.Index.PageOf(key.Hash).Fetch();
+            key.Entry = _data.ShardOf(index.Partition).Table.Fetch(index.PageOf(key.Key.Hash), key.Key.Hash);
         }
 
-        foreach (ref Address key in keys)
+        if (Before(4).Entry is { } entry)
         {
-            key.Entry = _data.ShardOf(key.Index.Partition).Table.Fetch(key.Index.PageOf(key.Hash), key.Hash);
+            entry.FetchName();
+            CacheLines.Fetch((object?)entry.Value.Payload ?? entry.Elements, lines: 3);
         }
 
-        foreach (ref Address key in keys)
-        {
-            key.Entry?.FetchName();
-            CacheLines.Fetch((object?)key.Entry?.Value.Payload ?? key.Entry?.Elements, lines: 3);
-        }
+        key = ref _ring[_added++ & (RingSize - 1)];
+        key = default;
+        return ref key;
+    }
 
-        if (_leaseCount > 0)
+    [UnscopedRef]
+    private ref Address Before(int keys) => ref _ring[(_added - keys) & (RingSize - 1)];
+
+    private void FetchLeases(int atLeast)
+    {
+        if (_leaseCount >= atLeast)
         {
             _context!.Cluster.Leases!.Fetch(_leases[.._leaseCount]);
+            _leaseCount = 0;
         }
-
-        (_count, _leaseCount) = (0, 0);
     }
 
     /// <summary>The slice and the digest seed are those of a key that will be written.</summary>
-    private record struct Address(ulong Hash, SliceIndex Index, Slice? Slice, ulong DigestSeed, KeyEntry? Entry = null);
+    private record struct Address(HashedKey Key, SliceIndex? Index, Slice? Slice, ulong DigestSeed, KeyEntry? Entry);
 
-    [InlineArray(Together)]
-    private struct Addresses
+    [InlineArray(RingSize)]
+    private struct Ring
     {
         private Address _first;
     }
 
-    [InlineArray(Together)]
+    [InlineArray(Distance)]
     private struct LeaseHashes
     {
         private int _first;
     }
 }
+
+/// <summary>An argument of a command that has been hashed as a key, so that the command need not do so again.</summary>
+/// <param name="Offset">Where it begins in the command's <see cref="Abstractions.Commands.CommandArgs.Bytes"/>; 0 for none.</param>
+/// <param name="Hash">Its <see cref="KeyHash"/>.</param>
+public readonly record struct HashedKey(int Offset, ulong Hash);

@@ -202,7 +202,7 @@ internal sealed class ShardLocks(Shard[] shards)
 
     private Shard ShardOf(ReadOnlySpan<byte> name) => ShardOf(KeyspaceData.PartitionOf(name));
 
-    private Shard ShardOf(ushort partition) => shards[partition % shards.Length];
+    private Shard ShardOf(ushort partition) => shards[Shard.IndexOf(partition, shards.Length)];
 
     private bool HasTurns(ulong mask)
     {

@@ -338,7 +338,7 @@ internal sealed class Collection(KeyTypeCatalog types, ElementTree? tree = null)
     {
         if (_unsummed is { } seed)
         {
-            DigestSum = new RecordDigests(types).SumOf(this, seed);
+            DigestSum = IsBlank ? 0 : new RecordDigests(types).SumOf(this, seed);
         }
     }
 

@@ -94,6 +94,11 @@ internal sealed class DrawWindowCache
     /// <summary>The call runs again.</summary>
     public void Restart()
     {
+        if (_windows.Count == 0)
+        {
+            return;
+        }
+
         foreach (DrawWindows windows in _windows.Values)
         {
             windows.Restart();

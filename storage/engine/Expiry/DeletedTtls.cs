@@ -12,17 +12,21 @@ internal sealed class DeletedTtls(HybridClock clock)
 {
     private readonly (Stamp DeletedAt, long Deadline)[] _partitions = new (Stamp, long)[Limits.Partitions];
 
+    // Spares most nodes a cache miss for each new collection.
+    private bool _hasAny;
+
     public void Note(ushort partition, long deadline)
     {
         if (deadline != Cell.NoDeadline && deadline > clock.Last.UnixMilliseconds)
         {
+            _hasAny = true;
             _partitions[partition] = (clock.Last, Math.Max(deadline, _partitions[partition].Deadline));
         }
     }
 
     /// <summary>When the last such delete was; null if all its deadlines have passed.</summary>
     public Stamp? Find(ushort partition, long now) =>
-        _partitions[partition].Deadline > now ? _partitions[partition].DeletedAt : null;
+        _hasAny && _partitions[partition].Deadline > now ? _partitions[partition].DeletedAt : null;
 
     public void Forget(ushort partition) => _partitions[partition] = default;
 }

@@ -17,8 +17,8 @@ internal static unsafe class CacheLines
 
     /// <summary>Prefetches an element without reading the array's length. An index out of range does no harm.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    public static void FetchElement(ulong[] array, int index) =>
-        Fetch((byte*)Unsafe.As<ulong[], nint>(ref array) + (2 * sizeof(nint)) + ((nint)index * sizeof(ulong)), lines: 1);
+    public static void FetchElement<T>(T[] array, int index) =>
+        Fetch((byte*)Unsafe.As<T[], nint>(ref array) + (2 * sizeof(nint)) + ((nint)index * Unsafe.SizeOf<T>()), lines: 1);
 
     /// <summary>Fetches the first lines of an object.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]

@@ -346,7 +346,7 @@ internal sealed class KeyspaceData
         ? Databases.CountsOf(space)?.KeysWithDeadline[partition] ?? 0
         : Partitions.KeysWithDeadline[partition] - Databases.CountNumberedIn(partition, withDeadline: true);
 
-    public Shard ShardOf(ushort partition) => Shards[partition % Shards.Length];
+    public Shard ShardOf(ushort partition) => Shards[Shard.IndexOf(partition, Shards.Length)];
 
     private void Count(int space, ushort partition, Slice slice)
     {

@@ -102,7 +102,10 @@ internal sealed class PartitionTable(HybridClock? clock = null)
     {
         Slice? slice = Find(space, partition);
         CacheLines.Fetch(slice, lines: 3);
-        CacheLines.Fetch(ref _versions[partition]);
+        CacheLines.FetchElement(_versions, partition);
+        CacheLines.FetchElement(Keys, partition);
+        CacheLines.FetchElement(DirtyRows, partition);
+        CacheLines.FetchElement(IsQueued, partition);
         return slice;
     }
 

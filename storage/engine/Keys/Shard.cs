@@ -10,6 +10,8 @@ namespace Marekvs.Storage.Engine;
 /// </summary>
 internal sealed class Shard
 {
+    private const int PartitionsInRun = 32;
+
     private readonly PartitionTable _partitions;
     private readonly SliceIndexes _slices;
     private readonly KeyTypeCatalog _types;
@@ -30,6 +32,9 @@ internal sealed class Shard
 
     /// <summary>All of them were used at this time or later: unix seconds.</summary>
     public uint HotUsedSince;
+
+    /// <summary>The time that the last call has seen: unix milliseconds.</summary>
+    public long LastCallAt;
 
     /// <summary>Lower bound of the stamp a running call may have taken, 0 for none.</summary>
     public ulong StampInFlight;
@@ -112,6 +117,10 @@ internal sealed class Shard
 
     /// <summary>Whether there are keys without an entry.</summary>
     public bool HasKeysWithoutEntry => HasColdKeys || PackedKeys > 0;
+
+    /// <summary>The shard of a partition. Neighbouring partitions share one, so that shards do not share the cache lines of per-partition
+    /// arrays. The runs are short, because a node may own only a range of the partitions.</summary>
+    public static int IndexOf(ushort partition, int shards) => (int)((uint)partition / PartitionsInRun % (uint)shards);
 
     public void AssertLocked() => Invariant.That(Lock.IsHeldByCurrentThread, "the shard is locked by this thread");
 
@@ -352,7 +361,14 @@ internal sealed class Shard
     }
 
     /// <summary>The next checkpoint writes a partition.</summary>
-    public void QueuePartition(ushort partition) => _partitions.IsQueued[partition] = true;
+    public void QueuePartition(ushort partition)
+    {
+        // Shards share the cache lines of this array.
+        if (!_partitions.IsQueued[partition])
+        {
+            _partitions.IsQueued[partition] = true;
+        }
+    }
 
     /// <summary>Forgets the resident and cold keys of a slice in constant time. <see cref="FreeDetached"/> frees their memory.</summary>
     public void Detach(int space, ushort partition)

@@ -14,6 +14,7 @@ internal sealed class SliceIndex(int space, ushort partition)
     private const int DepthMax = 28;
 
     private IndexPage[] _directory = [FirstPage(partition)];
+    private int _depth;
 
     /// <summary>The slice's share of its shard's counts.</summary>
     public KeyCounts Counts;
@@ -51,7 +52,12 @@ internal sealed class SliceIndex(int space, ushort partition)
         return ref directory[PositionOf(hash, directory)];
     }
 
-    public void FetchDirectory() => CacheLines.Fetch(_directory, lines: 2);
+    /// <summary>Prefetches the length of the directory and the place of a hash in it, without reading the array.</summary>
+    public void FetchDirectory(ulong hash)
+    {
+        CacheLines.Fetch(_directory, lines: 1);
+        CacheLines.FetchElement(_directory, (int)(hash >> (KeyHash.SeededBits - _depth)) & ((1 << _depth) - 1));
+    }
 
     public static bool CanSplit(IndexPage page) => page is { Capacity: PageKeys, Depth: < DepthMax };
 
@@ -90,6 +96,7 @@ internal sealed class SliceIndex(int space, ushort partition)
             }
 
             Volatile.Write(ref _directory, doubled);
+            _depth++;
         }
 
         var upper = new IndexPage(page.Start + ((page.End - page.Start) / 2), page.Depth + 1, PageKeys);
@@ -117,6 +124,7 @@ internal sealed class SliceIndex(int space, ushort partition)
         if (Counts.Resident == 0 && _directory[0].Capacity > FirstPageKeys)
         {
             Volatile.Write(ref _directory, [FirstPage(partition)]);
+            _depth = 0;
             UnsavedPages.Clear();
             UnsavedPages.TrimExcess();
         }

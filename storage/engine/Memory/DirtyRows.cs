@@ -16,6 +16,11 @@ internal sealed class DirtyRows(PartitionTable partitions)
 
     public void Add(ushort partition, int change)
     {
+        if (change == 0)
+        {
+            return;
+        }
+
         int rows = partitions.DirtyRows[partition] = Math.Max(0, Of(partition) + change);
         _fullest = rows > Most ? partition : _fullest;
     }

@@ -48,7 +48,7 @@ internal sealed class TimedShardLocks(Shard[] shards)
         }
     }
 
-    private ReadOnlySpan<Shard> ShardsOf(ushort? partition) => partition is { } one ? shards.AsSpan(one % shards.Length, 1) : shards;
+    private ReadOnlySpan<Shard> ShardsOf(ushort? partition) => partition is { } one ? shards.AsSpan(Shard.IndexOf(one, shards.Length), 1) : shards;
 
     private bool TryEnter(Shard shard, ref int doublings)
     {
