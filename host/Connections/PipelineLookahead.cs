@@ -1,17 +1,18 @@
+using System.Runtime.CompilerServices;
 using Marekvs.Abstractions.Commands;
 using Marekvs.Host.Resp;
 using Marekvs.Storage.Engine;
 
 namespace Marekvs.Host.Connections;
 
-/// <summary>Prefetches the keys of a pipeline a few commands ahead of the one that runs. The commands are taken to be like the last;
-/// a wrong guess costs only time.</summary>
+/// <summary>Prefetches the keys of a pipeline in batches, and keeps their hashes for the commands. The commands are taken to be like
+/// the last; a wrong guess costs only time.</summary>
 internal ref struct PipelineLookahead
 {
-    private KeysAhead _keys;
-    private int _keyAt;
+    private HashedKeys _keys;
+    private int _next;
 
-    // Where the commands end that were looked at; 0 before the first.
+    // Where the commands end that were looked at.
     private int _end;
 
     /// <summary>Called before each command.</summary>
@@ -23,32 +24,32 @@ internal ref struct PipelineLookahead
     /// <returns>Its key, if that has been hashed.</returns>
     public HashedKey Advance(Keyspace keyspace, Session session, ReadOnlySpan<byte> received, int start, int end)
     {
-        int steps = 1;
-        if (end > _end)
+        if (end > _end && end < received.Length)
         {
-            if (end == received.Length)
-            {
-                return default;
-            }
-
-            bool writes = session.LastCommand?.Spec is { } last && (last.Has(CommandFlags.Write) || last.Has(CommandFlags.RunsCommands));
-            _keys = writes ? keyspace.LookAheadOfWrites() : keyspace.LookAhead();
-            (_keyAt, _end) = (PipelineKeys.KeyAt(session), start < 0 ? end : start);
-            steps = start < 0 ? KeysAhead.Distance : KeysAhead.Distance + 1;
+            Fetch(keyspace, session, received, start < 0 ? end : start);
         }
 
-        for (; steps > 0; steps--)
+        return start >= 0 && end <= _end && _next < KeysAhead.Together ? _keys[_next++] : default;
+    }
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private void Fetch(Keyspace keyspace, Session session, ReadOnlySpan<byte> received, int from)
+    {
+        bool writes = session.LastCommand?.Spec is { } last && (last.Has(CommandFlags.Write) || last.Has(CommandFlags.RunsCommands));
+        KeysAhead keys = writes ? keyspace.LookAheadOfWrites() : keyspace.LookAhead();
+        int keyAt = PipelineKeys.KeyAt(session);
+        (_end, _next) = (from, 0);
+        for (int i = 0; i < KeysAhead.Together && RespReader.TryPeek(received, ref _end, out ReadOnlySpan<byte> key, keyAt); i++)
         {
-            if (RespReader.TryPeek(received, ref _end, out ReadOnlySpan<byte> key, _keyAt) && received.Overlaps(key, out int offset))
-            {
-                _keys.Add(key, offset);
-            }
-            else
-            {
-                _keys.Skip();
-            }
+            _keys[i] = received.Overlaps(key, out int offset) ? new HashedKey(offset, keys.Add(key)) : default;
         }
 
-        return start < 0 ? default : _keys.Fetched;
+        keys.Fetch();
+    }
+
+    [InlineArray(KeysAhead.Together)]
+    private struct HashedKeys
+    {
+        private HashedKey _first;
     }
 }

@@ -153,7 +153,9 @@ public sealed class BlockSlabsTests
             var random = new Random(4);
             while (!isOver.IsCancellationRequested)
             {
-                _slabs.Fetch((uint)random.Next(1 << 21), lines: 2);
+                var lines = new Prefetches(new nint[4]);
+                _slabs.Fetch((uint)random.Next(1 << 21), bytes: 128, ref lines);
+                lines.Issue();
             }
         });
         for (int round = 0; round < 30; round++)

@@ -214,7 +214,7 @@ internal sealed class CallRunner(
             return waiting;
         }
 
-        using KeyPacking.Lending loans = data.Packing.BeginWrite(work.Writes ? mask : 0);
+        using Lending loans = data.Packing.BeginWrite(work.Writes ? mask : 0);
         Shard first = locks.First(mask);
         Dot dot = default;
         Moment now = ReadClock(mask, ticket);

@@ -41,7 +41,7 @@ internal sealed class ShardLocks(Shard[] shards)
         {
             foreach (int index in indexes)
             {
-                mask |= 1UL << ShardOf(ahead.Add(args[index])).Index;
+                mask |= 1UL << ShardOf(KeyHash.PartitionOf(ahead.Add(args[index]))).Index;
                 if (mask == All && command.Has(CommandFlags.RunsCommands))
                 {
                     // Scripts name all keys that they may need, and use few: the rest is not worth fetching.

@@ -91,14 +91,7 @@ internal sealed class BlockWriter(KeyRows rows)
     private void Write(Shard shard, SliceIndex index, IndexPage page, List<KeyEntry> entries)
     {
         Span<SlotMarks> marks = page.Marks[..page.Count];
-        for (int at = 0; at < marks.Length; at++)
-        {
-            if ((marks[at] & (SlotMarks.Dirty | SlotMarks.Entry)) == SlotMarks.Dirty)
-            {
-                shard.Blocks.Fetch(page.Places[at], lines: 3);
-            }
-        }
-
+        shard.Table.FetchBlocks(page, dirtyOnly: true);
         for (int at = 0; at < marks.Length; at++)
         {
             if ((marks[at] & SlotMarks.Dirty) == 0)

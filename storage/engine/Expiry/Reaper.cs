@@ -8,7 +8,7 @@ namespace Marekvs.Storage.Engine;
 /// Removes what is past its deadline: whole keys, and elements with a deadline of their own. Nothing is journaled, for
 /// the deadline in the record says it all, here and on every other node.
 /// </summary>
-/// <remarks>Expired keys are removed beside checkpoints, and for a quarter of the time while more are due: a
+/// <remarks>Expired keys are removed beside checkpoints, and for half of the time while more are due: a
 /// checkpoint under load takes seconds, and a cache's keys expire as fast as they come.</remarks>
 /// <param name="data">The data.</param>
 /// <param name="context">Says up to when deadlines are final.</param>
@@ -25,8 +25,8 @@ internal sealed class Reaper(
     /// <summary>Batches of one paged collection in a round.</summary>
     private const int PagedBatchesMax = 16;
 
-    /// <summary>How long a round goes on while more is due: a quarter of the time between rounds.</summary>
-    private const long RoundMilliseconds = 25;
+    /// <summary>How long a round goes on while more is due: half of the time between rounds.</summary>
+    private const long RoundMilliseconds = 50;
 
     private readonly CallTicket _ticket = new();
     private readonly List<(Shard Shard, KeyEntry Entry)> _incomplete = [];
@@ -42,7 +42,7 @@ internal sealed class Reaper(
     /// <inheritdoc cref="Keyspace.ActiveExpiry"/>
     public bool IsEnabled { get; set; } = true;
 
-    /// <summary>Whether the last round has left keys in the store that are long overdue. At a quarter of the time, clients can write
+    /// <summary>Whether the last round has left keys in the store that are long overdue. At half of the time, clients can write
     /// them faster than they are removed, so the next round does not wait for a tick.</summary>
     public bool IsBehind { get; private set; }
 
@@ -123,54 +123,70 @@ internal sealed class Reaper(
             EngineCall call = calls[shard.Index];
             call.Begin(Moment.At(now), default, readOnly: false, _ticket);
             (int left, long bytes) = (BatchMax, shard.ResidentBytes);
-            for (; left > 0 && TryFindDue(shard, now, out KeyEntry? entry); left--)
+            for (; left > 0 && shard.Deadlines.First is { } entry && entry.QueuedAttention <= now; left--)
             {
-                if (entry is null)
-                {
-                    continue;
-                }
+                Reap(call, shard, entry, now);
+            }
 
-                shard.Deadlines.Remove(entry);
-                bool isComplete = TryReap(call, shard, entry, now);
-                if ((!entry.IsDropped && entry.IsExpired(now)) || !isComplete ||
-                    (!entry.IsDropped && entry.Attention <= now && entry.Attention > context.ReapedThroughOf(entry)))
-                {
-                    // It cannot go yet. In the queue, where the attempt may have put it, it would be looked at again and again.
-                    shard.Deadlines.Remove(entry);
-                    _kept.Add((shard, entry));
-                }
-                else if (!entry.IsDropped)
-                {
-                    shard.QueueDeadline(entry);
-                }
+            Span<ulong> hashes = stackalloc ulong[KeysAhead.Together];
+            for (int count; left > 0 && (count = shard.BlockDeadlines.TakeDue(now, hashes)) > 0; left -= count)
+            {
+                ReapPacked(call, shard, hashes[..count], now);
             }
 
             _grownBytes += shard.ResidentBytes - bytes;
             call.Notices.Tell(call.Session, hasFlushed: false);
-            return left == 0;
+            return left <= 0;
         }
     }
 
-    /// <summary>Finds the next due key, and unpacks it if necessary. The entry is null for a stale hint.</summary>
-    private static bool TryFindDue(Shard shard, long now, out KeyEntry? entry)
+    /// <summary>Follows hints of packed keys, some of which are stale.</summary>
+    private void ReapPacked(EngineCall call, Shard shard, ReadOnlySpan<ulong> hashes, long now)
     {
-        entry = shard.Deadlines.First;
-        if (entry?.QueuedAttention <= now)
+        var ahead = new KeysAhead(data, areWritten: true);
+        foreach (ulong hash in hashes)
         {
-            return true;
+            ahead.Add(space: 0, hash, digestSeed: 0);
         }
 
-        bool isDue = shard.BlockDeadlines.TryTakeDue(now, out ulong hash);
-        KeySlot slot = isDue ? shard.Table.Locate(hash) : default;
-        long deadline = slot.Block == 0 ? Cell.NoDeadline : KeyBlock.DeadlineIn(shard.Blocks.At(slot.Block));
-        entry = deadline <= now ? shard.Unpack(hash, slot) : null;
-        if (entry is null && deadline != Cell.NoDeadline && deadline != KeyBlock.StoredDeadlineIn(shard.Blocks.At(slot.Block)))
+        ahead.Fetch();
+        using var loans = new Lending(data.Shards, 1UL << shard.Index);
+        foreach (ulong hash in hashes)
         {
-            // The key was renewed.
-            shard.BlockDeadlines.Add(hash, deadline);
+            KeySlot slot = shard.Table.Locate(hash);
+            long deadline = slot.Block == 0 ? Cell.NoDeadline : KeyBlock.DeadlineIn(shard.Blocks.At(slot.Block));
+            if (deadline <= now)
+            {
+                Reap(call, shard, shard.Unpack(hash, slot), now);
+            }
+            else if (deadline != Cell.NoDeadline && deadline != KeyBlock.StoredDeadlineIn(shard.Blocks.At(slot.Block)))
+            {
+                // The key was renewed.
+                shard.BlockDeadlines.Add(hash, deadline);
+            }
+        }
+    }
+
+    private void Reap(EngineCall call, Shard shard, KeyEntry entry, long now)
+    {
+        shard.Deadlines.Remove(entry);
+        bool isComplete = TryReap(call, shard, entry, now);
+        if (entry.IsDropped)
+        {
+            return;
         }
 
-        return isDue;
+        entry.Keep();
+        if (entry.IsExpired(now) || !isComplete || (entry.Attention <= now && entry.Attention > context.ReapedThroughOf(entry)))
+        {
+            // It cannot go yet. In the queue, where the attempt may have put it, it would be looked at again and again.
+            shard.Deadlines.Remove(entry);
+            _kept.Add((shard, entry));
+        }
+        else
+        {
+            shard.QueueDeadline(entry);
+        }
     }
 
     /// <summary>Brings a batch of keys in that are due in the store, and reaps them before they can be dropped from memory

@@ -16,7 +16,17 @@ internal sealed class UnsavedDeadlines
 
     public void Add(ulong hash, long deadline) => _new.Enqueue(hash, deadline);
 
-    public bool TryTakeDue(long now, out ulong hash) => (_flushing is not null && TryTakeDue(_flushing, now, out hash)) || TryTakeDue(_new, now, out hash);
+    /// <returns>How many hashes it has written.</returns>
+    public int TakeDue(long now, Span<ulong> hashes)
+    {
+        int count = 0;
+        while (count < hashes.Length && ((_flushing is not null && TryTakeDue(_flushing, now, out hashes[count])) || TryTakeDue(_new, now, out hashes[count])))
+        {
+            count++;
+        }
+
+        return count;
+    }
 
     public void BeginCheckpoint()
     {

@@ -161,17 +161,20 @@ internal sealed unsafe class BlockSlabs
         return new Span<byte>(address, slab.Size);
     }
 
-    /// <summary>Prefetches the first lines of a block, and the last one of a longer block, where rows have their places. No lock need be
-    /// held: a block that is gone is no harm.</summary>
-    public void Fetch(uint block, int lines)
+    /// <summary>Prefetches the first bytes of a block, and for more than a line also its end, where rows have their places. No lock need be held: a block that is
+    /// gone is no harm.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public void Fetch(uint block, int bytes, ref Prefetches lines)
     {
         Slab[] slabs = Volatile.Read(ref _slabs);
         uint index = block >> PlaceBits;
-        if (index < (uint)slabs.Length && slabs[index] is { Start: not null } slab)
+        byte* start = index < (uint)slabs.Length ? slabs[index].Start : null;
+        if (start is not null)
         {
-            byte* address = slab.Start + ((block & ((1u << PlaceBits) - 1)) << UnitBits);
-            CacheLines.Fetch(address, Math.Min(lines, 1 + (slab.Size >> 6)));
-            CacheLines.Fetch(address + slab.Size - 1, lines: 1);
+            byte* address = start + ((block & ((1u << PlaceBits) - 1)) << UnitBits);
+            int size = slabs[index].Size;
+            lines.Add(address, (Math.Min(bytes, size) + CacheLines.LineBytes - 1) / CacheLines.LineBytes);
+            lines.Add(address + (bytes <= CacheLines.LineBytes ? Math.Min(bytes, size) : size) - 1, lines: 1);
         }
     }
 

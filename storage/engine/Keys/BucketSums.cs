@@ -105,13 +105,13 @@ internal struct BucketSums
     }
 
     /// <summary>Prefetches the bucket of a key. No lock need be held.</summary>
-    public readonly void Fetch(ulong keyHash)
+    public readonly void Fetch(ulong keyHash, ref Prefetches lines)
     {
         // Toggle's bounds check reads the array's length, which is in another cache line.
         if (_sums is { } sums)
         {
-            CacheLines.Fetch(sums, lines: 1);
-            CacheLines.FetchElement(sums, IndexOf((int)(keyHash % Limits.DigestBuckets)));
+            lines.Add(sums, lines: 1);
+            lines.AddElement(sums, IndexOf((int)(keyHash % Limits.DigestBuckets)));
         }
     }
 

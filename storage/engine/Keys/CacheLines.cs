@@ -9,16 +9,9 @@ namespace Marekvs.Storage.Engine;
 /// Where .NET has no instruction for it, the first line of an object is read instead.</remarks>
 internal static unsafe class CacheLines
 {
-    private const int LineBytes = 64;
+    public const int LineBytes = 64;
 
-    /// <summary>Fetches the line that something lies in.</summary>
-    [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    public static void Fetch<T>(ref T place) => Fetch((byte*)Unsafe.AsPointer(ref place), lines: 1);
-
-    /// <summary>Prefetches an element without reading the array's length. An index out of range does no harm.</summary>
-    [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    public static void FetchElement<T>(T[] array, int index) =>
-        Fetch((byte*)Unsafe.As<T[], nint>(ref array) + (2 * sizeof(nint)) + ((nint)index * Unsafe.SizeOf<T>()), lines: 1);
+    public static bool HasInstruction => Sse.IsSupported;
 
     /// <summary>Fetches the first lines of an object.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]

@@ -75,6 +75,8 @@ internal readonly struct IndexPage
 
     public void Fetch() => CacheLines.Fetch(_bytes, lines: 4);
 
+    public void Fetch(ref Prefetches lines) => lines.Add(_bytes, lines: 4);
+
     public void Add(byte tag, SlotMarks marks, uint place)
     {
         int slot = Count++;

@@ -28,7 +28,7 @@ internal sealed class KeyBlocks(KeyTypeCatalog types, long hashSeed)
     public int CostOf(uint block) => _blocks.SizeOf(block) + SlotCost;
 
     /// <summary>Prefetches the start of a block. Safe without the lock.</summary>
-    public void Fetch(uint block, int lines) => _blocks.Fetch(block, lines);
+    public void Fetch(uint block, int bytes, ref Prefetches lines) => _blocks.Fetch(block, bytes, ref lines);
 
     /// <inheritdoc cref="KeyBlock.IsDamaged"/>
     public bool IsDamaged(uint block) => _form.IsDamaged(At(block));

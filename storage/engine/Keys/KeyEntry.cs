@@ -238,8 +238,12 @@ internal sealed class KeyEntry : KeyHandle
     /// <returns>Its name.</returns>
     public byte[] Keep() => IsReusable ? _name = NameSpan.ToArray() : _name;
 
-    /// <summary>Prefetches its name. Safe without the lock.</summary>
-    public void FetchName() => CacheLines.Fetch(_name, lines: 1);
+    /// <summary>Prefetches its name, and its value or collection. Safe without the lock.</summary>
+    public void FetchContent(ref Prefetches lines)
+    {
+        lines.Add(_name, lines: 1);
+        lines.Add((object?)Value.Payload ?? Elements, lines: 3);
+    }
 
     /// <summary>Its collection, which is created if it has none.</summary>
     public Collection EnsureElements(KeyTypeCatalog types) => Elements ??= Loan?.TakeElements(isWritten: true) ?? new Collection(types);

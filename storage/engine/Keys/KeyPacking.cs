@@ -44,11 +44,6 @@ internal sealed class KeyPacking(KeyspaceData data)
     public Lending BeginWrite(ulong shards)
     {
         PackRecent(shards);
-        for (ulong left = shards; left != 0; left &= left - 1)
-        {
-            data.Shards[BitOperations.TrailingZeroCount(left)].Loans.Begin();
-        }
-
         return new Lending(data.Shards, shards);
     }
 
@@ -169,17 +164,5 @@ internal sealed class KeyPacking(KeyspaceData data)
         }
 
         hot.RemoveRange(kept, end - kept);
-    }
-
-    /// <summary>The loans of a write. It must be disposed before the shards are unlocked.</summary>
-    internal readonly ref struct Lending(Shard[] shards, ulong mask)
-    {
-        public void Dispose()
-        {
-            for (ulong left = mask; left != 0; left &= left - 1)
-            {
-                shards[BitOperations.TrailingZeroCount(left)].Loans.End();
-            }
-        }
     }
 }

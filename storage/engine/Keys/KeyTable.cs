@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Marekvs.Abstractions.Records;
 
 namespace Marekvs.Storage.Engine;
@@ -8,6 +9,9 @@ namespace Marekvs.Storage.Engine;
 /// </summary>
 internal sealed class KeyTable(SliceIndexes slices, KeyBlocks blocks)
 {
+    private const int FetchedBytes = 256;
+    private const int FetchedNameBytes = 40;
+
     private readonly EntryList _entries = new();
     private KeyCounts _counts;
 
@@ -128,21 +132,28 @@ internal sealed class KeyTable(SliceIndexes slices, KeyBlocks blocks)
         return page.End;
     }
 
-    /// <summary>Prefetches the headers and names of a page's blocks.</summary>
-    public void FetchBlocks(IndexPage page)
+    /// <summary>Prefetches the headers and names of a page's blocks, or the whole of the dirty ones.</summary>
+    [SkipLocalsInit]
+    public void FetchBlocks(IndexPage page, bool dirtyOnly = false)
     {
-        for (int at = 0; at < page.Count; at++)
+        var lines = new Prefetches(stackalloc nint[Prefetches.LinesMax]);
+        Span<SlotMarks> marks = page.Marks[..page.Count];
+        Span<uint> places = page.Places;
+        SlotMarks wanted = dirtyOnly ? SlotMarks.Dirty : SlotMarks.None;
+        for (int at = 0; at < marks.Length; at++)
         {
-            if (!page.Has(at, SlotMarks.Entry))
+            if ((marks[at] & (SlotMarks.Entry | wanted)) == wanted)
             {
-                blocks.Fetch(page.Places[at], lines: 2);
+                blocks.Fetch(places[at], dirtyOnly ? FetchedBytes : FetchedNameBytes, ref lines);
             }
         }
+
+        lines.Issue();
     }
 
     /// <summary>Prefetches a key. Safe without the lock, where it may fetch the wrong one.</summary>
     /// <returns>Its entry, if it seems to have one.</returns>
-    public KeyEntry? Fetch(IndexPage page, ulong hash)
+    public KeyEntry? Fetch(IndexPage page, ulong hash, ref Prefetches lines)
     {
         int at = page.Tags.IndexOf((byte)hash);
         if (at < 0)
@@ -153,12 +164,12 @@ internal sealed class KeyTable(SliceIndexes slices, KeyBlocks blocks)
         uint place = page.Places[at];
         if (!page.Has(at, SlotMarks.Entry))
         {
-            blocks.Fetch(place, lines: 3);
+            blocks.Fetch(place, FetchedBytes, ref lines);
             return null;
         }
 
         KeyEntry? entry = _entries.Peek(place);
-        CacheLines.Fetch(entry, lines: 4);
+        lines.Add(entry, lines: 4);
         return entry;
     }
 

@@ -96,17 +96,12 @@ internal sealed class PartitionTable(HybridClock? clock = null)
         _versions[partition]++;
     }
 
-    /// <summary>Has the processor fetch what a change of a key writes here. No lock need be held.</summary>
-    /// <returns>The slice, whose digest can be fetched once it has arrived.</returns>
-    public Slice? Fetch(int space, ushort partition)
+    /// <summary>Prefetches the counters that a change of a key updates. No lock need be held.</summary>
+    public void Fetch(ushort partition, ref Prefetches lines)
     {
-        Slice? slice = Find(space, partition);
-        CacheLines.Fetch(slice, lines: 3);
-        CacheLines.FetchElement(_versions, partition);
-        CacheLines.FetchElement(Keys, partition);
-        CacheLines.FetchElement(DirtyRows, partition);
-        CacheLines.FetchElement(IsQueued, partition);
-        return slice;
+        lines.AddElement(_versions, partition);
+        lines.AddElement(Keys, partition);
+        lines.AddElement(DirtyRows, partition);
     }
 
     /// <summary>Forgets a slice, whose counts are current.</summary>

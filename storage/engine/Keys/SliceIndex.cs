@@ -53,10 +53,10 @@ internal sealed class SliceIndex(int space, ushort partition)
     }
 
     /// <summary>Prefetches the length of the directory and the place of a hash in it, without reading the array.</summary>
-    public void FetchDirectory(ulong hash)
+    public void FetchDirectory(ulong hash, ref Prefetches lines)
     {
-        CacheLines.Fetch(_directory, lines: 1);
-        CacheLines.FetchElement(_directory, (int)(hash >> (KeyHash.SeededBits - _depth)) & ((1 << _depth) - 1));
+        lines.Add(_directory, lines: 1);
+        lines.AddElement(_directory, (int)(hash >> (KeyHash.SeededBits - _depth)) & ((1 << _depth) - 1));
     }
 
     public static bool CanSplit(IndexPage page) => page is { Capacity: PageKeys, Depth: < DepthMax };
