@@ -544,10 +544,14 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
     /// <param name="session">The connection.</param>
     /// <param name="writer">Receives the reply.</param>
     /// <param name="ticket">The session's ticket.</param>
-    /// <param name="hashed">One of the arguments, if <see cref="KeysAhead"/> has hashed it.</param>
     /// <exception cref="StorageException">Data the command needs could not be read.</exception>
     public ExecuteOutcome Execute(
-        CommandSpec command, CommandArgs args, ISession session, RespWriter writer, CallTicket ticket, HashedKey hashed = default) =>
+        CommandSpec command, CommandArgs args, ISession session, RespWriter writer, CallTicket ticket) =>
+        Execute(command, args, session, writer, ticket, hashed: default);
+
+    /// <summary>The same for a command of which <see cref="KeysAhead"/> has hashed an argument.</summary>
+    public ExecuteOutcome Execute(
+        CommandSpec command, CommandArgs args, ISession session, RespWriter writer, CallTicket ticket, HashedKey hashed) =>
         ticket is { WantsBuild: true }
             ? _largeKeys.Execute(command, args, session, writer, ticket)
             : _runner.Execute(command, args, session, writer, ticket, hashed);

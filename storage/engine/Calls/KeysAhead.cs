@@ -13,6 +13,9 @@ public ref struct KeysAhead
     /// <summary>How many are fetched together; more are fetched in groups.</summary>
     public const int Together = 16;
 
+    /// <summary>Fewer keys of a shard are probably in the processor's cache already.</summary>
+    private const int CachedKeysMax = 512;
+
     private readonly KeyspaceData _data;
     private readonly bool _areWritten;
     private readonly CausalContext? _context;
@@ -102,7 +105,7 @@ public ref struct KeysAhead
     internal void Add(int space, ulong hash, ulong digestSeed)
     {
         ushort partition = KeyHash.PartitionOf(hash);
-        if (_data.Indexes.Find(space, partition) is { } index)
+        if (_data.ShardOf(partition).ResidentKeys >= CachedKeysMax && _data.Indexes.Find(space, partition) is { } index)
         {
             ref Address key = ref _addresses[_count++];
             (key.Hash, key.Index, key.Slice, key.DigestSeed) = (hash, index, _areWritten ? _data.Partitions.Find(space, partition) : null, digestSeed);
