@@ -18,7 +18,10 @@ internal sealed class LatencyHistogram
     private const int ExponentMax = 35;
     private const int Buckets = (ExponentMax - StepBits + 2) * Steps;
 
-    private long[]? _counts;
+    /// <summary>Processors count apart, so that they do not contend for the cache lines of the usual buckets.</summary>
+    private const int Stripes = 16;
+
+    private readonly long[]?[] _stripes = new long[Stripes][];
 
     /// <summary>The bucket of a time.</summary>
     /// <param name="ticks">Ticks of the clock's timestamps.</param>
@@ -57,9 +60,8 @@ internal sealed class LatencyHistogram
     public static long[] Sum(IEnumerable<LatencyHistogram> histograms)
     {
         var sums = new long[Buckets];
-        foreach (LatencyHistogram histogram in histograms)
+        foreach (long[] counts in histograms.SelectMany(static histogram => histogram._stripes).OfType<long[]>())
         {
-            long[] counts = Volatile.Read(ref histogram._counts) ?? [];
             for (int bucket = 0; bucket < counts.Length; bucket++)
             {
                 sums[bucket] += counts[bucket];
@@ -73,7 +75,8 @@ internal sealed class LatencyHistogram
     /// <param name="buckets">The bucket of each; see <see cref="BucketOf"/>.</param>
     public void Add(ReadOnlySpan<ushort> buckets)
     {
-        long[] counts = Volatile.Read(ref _counts) ?? Begin();
+        ref long[]? stripe = ref _stripes[(uint)Thread.GetCurrentProcessorId() % Stripes];
+        long[] counts = Volatile.Read(ref stripe) ?? Begin(ref stripe);
         foreach (ushort bucket in buckets)
         {
             Interlocked.Increment(ref counts[bucket]);
@@ -81,19 +84,16 @@ internal sealed class LatencyHistogram
     }
 
     /// <summary>Forgets all calls.</summary>
-    public void Reset() => Volatile.Write(ref _counts, null);
+    public void Reset() => Array.Clear(_stripes);
 
     /// <summary>What is counted so far.</summary>
     /// <param name="ticksPerSecond">Frequency of the clock's timestamps.</param>
-    public LatencyProfile Read(long ticksPerSecond)
-    {
-        long[]? counts = Volatile.Read(ref _counts);
-        return new LatencyProfile(counts is null ? [] : [.. counts], 1e9 / ticksPerSecond);
-    }
+    public LatencyProfile Read(long ticksPerSecond) =>
+        new(Array.Exists(_stripes, static stripe => stripe is not null) ? Sum([this]) : [], 1e9 / ticksPerSecond);
 
-    private long[] Begin()
+    private static long[] Begin(ref long[]? stripe)
     {
         var fresh = new long[Buckets];
-        return Interlocked.CompareExchange(ref _counts, fresh, null) ?? fresh;
+        return Interlocked.CompareExchange(ref stripe, fresh, null) ?? fresh;
     }
 }

@@ -142,7 +142,7 @@ internal sealed class Recovery(
         Shard shard = data.ShardOf(record.Partition);
         lock (shard.Lock)
         {
-            data.Packing.PackRecent(shard);
+            using Lending loans = data.Packing.BeginWrite(1UL << shard.Index);
             KeyEntry entry = Find(shard, record);
             if (dot.Origin.Node == context.Origin.Node && !context.Faults.HasFlag(ReplicationFault.ForgetCopyWrites))
             {

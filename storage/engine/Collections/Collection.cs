@@ -213,38 +213,10 @@ internal sealed class Collection(KeyTypeCatalog types, ElementTree? tree = null)
     public bool IsVisible => _visible.Total > 0;
 
     /// <summary>Whether it has an element that makes its key exist.</summary>
-    public bool HasContent
-    {
-        get
-        {
-            for (int i = 0; i < _visible.Kinds; i++)
-            {
-                if (_visible[i] is (byte tag, > 0) && types.IsContent(tag))
-                {
-                    return true;
-                }
-            }
-
-            return false;
-        }
-    }
+    public bool HasContent => _visible.HasAny(types.ContentTags);
 
     /// <summary>Whether it has an element of a dependent kind.</summary>
-    public bool HasDependents
-    {
-        get
-        {
-            for (int i = 0; i < _visible.Kinds; i++)
-            {
-                if (_visible[i] is (byte tag, > 0) && types.IsDependent(tag))
-                {
-                    return true;
-                }
-            }
-
-            return false;
-        }
-    }
+    public bool HasDependents => _visible.HasAny(types.DependentTags);
 
     public bool IsBlank => !IsPaged && Tree.Count == 0 && Register.IsEmpty;
 

@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace Marekvs.Storage.Engine;
 
 /// <summary>How many visible elements a collection has of each kind. Most have one kind, or two with an index: these are
@@ -34,6 +36,11 @@ internal struct ElementCounts
 
         return least == int.MaxValue ? null : (byte)least;
     }
+
+    /// <summary>Whether there are some of a kind whose tag is set in a table.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public readonly bool HasAny(ReadOnlySpan<bool> tags) =>
+        (_first > 0 && tags[_firstTag]) || (_second > 0 && tags[_secondTag]) || (_others is not null && HasAnyOther(tags));
 
     public readonly long Of(byte tag)
     {
@@ -73,6 +80,19 @@ internal struct ElementCounts
         {
             AddToOthers(tag, change);
         }
+    }
+
+    private readonly bool HasAnyOther(ReadOnlySpan<bool> tags)
+    {
+        foreach ((byte tag, long count) in _others.AsSpan())
+        {
+            if (count > 0 && tags[tag])
+            {
+                return true;
+            }
+        }
+
+        return false;
     }
 
     private void AddToOthers(byte tag, long change)

@@ -87,6 +87,15 @@ internal sealed class ElementLeaf : ElementNode
     /// <summary>Whether an element's record lies in the block, in a form of <see cref="PackedElements"/>.</summary>
     public bool IsPacked(int at) => IsInBlock(at) && !HasBit(_invisible | _encoded, at);
 
+    /// <summary>Prefetches what an insertion reads and writes of the block.</summary>
+    public void FetchFreeSpace()
+    {
+        var lines = new Prefetches(stackalloc nint[2]);
+        lines.Add(_block, lines: 1);
+        lines.AddElement(_block ?? [], _end);
+        lines.Issue();
+    }
+
     /// <summary>Where it begins there.</summary>
     public int PlaceOf(int at) => _places[at];
 

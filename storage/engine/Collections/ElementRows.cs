@@ -62,8 +62,15 @@ internal sealed class ElementRows
     public void Open(KeyBlocks blocks, uint block, int start, int length)
     {
         (_blocks, _region) = (blocks, (block, start, length));
-        Span<ushort> counters = CountersIn(Page);
+        Span<byte> page = Page;
+        Span<ushort> counters = CountersIn(page);
         (Count, _end, _used) = (counters[0], counters[1], counters[2]);
+
+        // Nearly every command reads the first and the last element, and most writes append.
+        Span<ushort> places = PlacesIn(page);
+        CacheLines.Fetch(page.Slice(places[0], 1));
+        CacheLines.Fetch(page.Slice(places[^1], 1));
+        CacheLines.Fetch(page.Slice(_end, 1));
     }
 
     /// <summary>Moves the page out of a block or the spare array, into an array of its own.</summary>

@@ -481,6 +481,7 @@ internal sealed partial class ElementTree
             CacheLines.Fetch(node, ElementNode.Lines);
         }
 
+        ((ElementLeaf)node).FetchFreeSpace();
         return new Position((ElementLeaf)node, node.Search(suffix, number));
     }
 

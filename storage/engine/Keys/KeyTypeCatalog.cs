@@ -15,6 +15,7 @@ public sealed class KeyTypeCatalog
     private readonly KeyType?[] _typeOfTag = new KeyType?[256];
     private readonly bool[] _isDerived = new bool[256];
     private readonly bool[] _isDependent = new bool[256];
+    private readonly bool[] _isContent = [.. Enumerable.Range(0, 256).Select(static tag => tag is not (StorageKeys.ElementDeadlineTag or StorageKeys.RunTag))];
 
     /// <summary>Creates an empty catalog.</summary>
     public KeyTypeCatalog() =>
@@ -97,14 +98,14 @@ public sealed class KeyTypeCatalog
         {
             _kinds[kind.Tag] = kind;
             _typeOfTag[kind.Tag] = type;
-            _isDependent[kind.Tag] = kind.IsDependent;
+            (_isDependent[kind.Tag], _isContent[kind.Tag]) = (kind.IsDependent, !kind.IsDependent);
         }
 
         foreach (RecordKind index in indexes)
         {
             _kinds[index.Tag] = index;
             _typeOfTag[index.Tag] = type;
-            _isDerived[index.Tag] = true;
+            (_isDerived[index.Tag], _isContent[index.Tag]) = (true, false);
         }
 
         _types.Add(type);
@@ -133,7 +134,13 @@ public sealed class KeyTypeCatalog
     internal bool IsDependent(byte tag) => _isDependent[tag];
 
     /// <summary>Whether a record under a tag makes its key exist.</summary>
-    internal bool IsContent(byte tag) => !_isDerived[tag] && !_isDependent[tag];
+    internal bool IsContent(byte tag) => _isContent[tag];
+
+    /// <summary><see cref="IsContent"/> for each tag.</summary>
+    internal ReadOnlySpan<bool> ContentTags => _isContent;
+
+    /// <summary><see cref="IsDependent"/> for each tag.</summary>
+    internal ReadOnlySpan<bool> DependentTags => _isDependent;
 
     /// <summary>The type a kind belongs to, or null.</summary>
     internal KeyType? TypeOf(byte tag) => _typeOfTag[tag];
