@@ -937,18 +937,25 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
 
         bool isValue = SeenUnswept(source) is { } entry && _data.LargeKeys.IsMoved(entry.Value.Length, _data.Memory.BytesMax) && ValueMove.CanMove(_data, entry);
         bool isCostlyToCopy = Direct.IsActive && SeenUnswept(source) is { Elements.IsPaged: true, Value.IsVisible: false };
+        Collection? elements = SeenUnswept(source) is { Value.IsVisible: false } collection ? collection.Elements : null;
+        bool mustMove = isValue || isCostlyToCopy || (elements is not null && _data.LargeKeys.IsMoved(elements, _data.Memory.BytesMax));
+        bool mayMove = mustMove || (elements is not null && _data.LargeKeys.IsWorthMoving(elements));
 
         // Redis replicas get a change key by key, in no order, so a RENAME has to be all of it.
-        bool isLarge = SeenUnswept(source) is { Elements: { } elements, Value.IsVisible: false } &&
-            _data.LargeKeys.IsMoved(elements, _data.Memory.BytesMax);
-        if (!(isValue || isCostlyToCopy || isLarge) || Flushes.HasAny || (_data.HasReplicas && (_runsCommands || !_effects.IsEmpty)) ||
+        if (!mayMove || Flushes.HasAny || (_data.HasReplicas && (_runsCommands || !_effects.IsEmpty)) ||
             StoredName.SpaceOf(StoredNameOf(source)) != StoredName.SpaceOf(StoredNameOf(destination)))
         {
             return false;
         }
 
         KeyEntry from = SeenUnswept(source)!;
-        if (Needs.IsEmpty && !_data.Moves.TryAdd(from.Partition, KeyspaceData.PartitionOf(destination.Name)))
+        ushort partition = KeyspaceData.PartitionOf(destination.Name);
+        if (Needs.IsEmpty && !mustMove && !_data.Moves.TryAddOptional(from.Partition, partition))
+        {
+            return false;
+        }
+
+        if (Needs.IsEmpty && mustMove && !_data.Moves.TryAdd(from.Partition, partition))
         {
             Needs.Obstacle = _data.Moves;
         }

@@ -11,6 +11,9 @@ namespace Marekvs.Storage.Engine;
 /// </summary>
 internal sealed class HeadMoves : ICallObstacle
 {
+    /// <summary>With this many partitions in the last batch, keys that can be copied are not moved.</summary>
+    private const int OptionalPartitionsMax = 128;
+
     /// <summary>How long a checkpoint waits for the renames that the last one has held up, so that they do not starve.</summary>
     private static readonly TimeSpan TurnLength = TimeSpan.FromMilliseconds(250);
 
@@ -41,6 +44,15 @@ internal sealed class HeadMoves : ICallObstacle
         {
             HasMovedKeys |= !_isCheckpointing;
             return TryAnnounce([from, to]);
+        }
+    }
+
+    /// <summary>The same for a key that can be copied instead. Renames that have waited go first.</summary>
+    public bool TryAddOptional(ushort from, ushort to)
+    {
+        lock (_waiters)
+        {
+            return _resumed == 0 && _partitions.Count < OptionalPartitionsMax && TryAdd(from, to);
         }
     }
 

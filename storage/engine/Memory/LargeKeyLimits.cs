@@ -62,7 +62,12 @@ internal readonly struct LargeKeyLimits(int? records, int? sentWholeBytes = null
     /// <summary>Whether repair sends a value in parts.</summary>
     public bool IsSentInParts(int valueBytes, long memoryMax) => sentWholeBytes is { } limit ? valueBytes > limit : IsMoved(valueBytes, memoryMax);
 
-    /// <summary>Whether RENAME moves a collection on a standalone node.</summary>
+    /// <summary>Whether RENAME on a standalone node moves a collection if that needs no wait. One that may fit into a bundle is copied,
+    /// because a moved collection is never bundled.</summary>
+    public bool IsWorthMoving(Collection elements) =>
+        records is null && SizeOf(elements) is { Records: > Limits.BundledRecordsMax } or { Bytes: > 2 * Limits.BundleBytesMax };
+
+    /// <summary>Whether it moves a collection even if it has to wait for a checkpoint.</summary>
     public bool IsMoved(Collection elements, long memoryMax)
     {
         (long count, long bytes) = SizeOf(elements);

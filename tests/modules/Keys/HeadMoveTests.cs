@@ -1,4 +1,5 @@
 using System.Text;
+using Marekvs.Abstractions;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Storage.Engine;
 using Marekvs.Testing;
@@ -13,6 +14,11 @@ public sealed class HeadMoveTests
 {
     private static readonly RunnerSettings Moving =
         new(ResidentElementsMax: 16, ScrubRecordsPerSecond: 1_000_000) { LargeKeyRecords = 20, RangeTombstoneElements = 8, RunsInline = true };
+
+    /// <summary>With a fixed limit, smaller keys are always copied.</summary>
+    private static readonly RunnerSettings Copying = new() { LargeKeyRecords = 16_000 };
+
+    private static readonly RunnerSettings Resident = new(ScrubRecordsPerSecond: 1_000_000) { RunsInline = true };
 
     private static readonly string[] Commands =
     [
@@ -138,6 +144,57 @@ public sealed class HeadMoveTests
     }
 
     [TestMethod]
+    [DynamicData(nameof(Types), typeof(LargeKeys))]
+    public async Task Rename_ResidentCollection_JournalsNoElements(string fill)
+    {
+        await using KeyspaceRunner plain = ModuleSet.Open(Copying);
+        await using KeyspaceRunner node = ModuleSet.Open(Resident);
+        Array.ForEach([plain, node], runner => Fill(runner, fill, Limits.BundledRecordsMax + 1));
+        await node.Keyspace.CheckpointAsync();
+        long bytes = node.Keyspace.Statistics.JournalBytes;
+
+        Assert.AreEqual(plain.Run("RENAME a b"), node.Run("RENAME a b"));
+
+        Assert.IsLessThan(bytes + 100, node.Keyspace.Statistics.JournalBytes);
+        await node.CrashAsync();
+        await node.ReopenAsync();
+        AssertSameData(plain, node);
+        await AssertDigestsAsync(node);
+    }
+
+    [TestMethod]
+    public async Task Rename_ResidentCollectionDuringACheckpoint_CopiesInsteadOfWaiting()
+    {
+        await using KeyspaceRunner node = ModuleSet.Open(Resident);
+        Fill(node, "SADD a #", count: 600);
+        SteppedClient? client = null;
+        ((SortedStore)node.Store).AfterCommit = () => client ??= new SteppedClient(node.Connect(), node.Keyspace, node.Modules, "RENAME a b");
+        await node.Keyspace.CheckpointAsync();
+        Assert.AreEqual("+OK\r\n", client!.Reply);
+        Assert.IsFalse(node.Keyspace.HasMovedKeys);
+        await node.CrashAsync();
+        Assert.AreEqual(":0\r\n:600\r\n", node.Run("SCARD a") + node.Run("SCARD b"));
+    }
+
+    [TestMethod]
+    public async Task Rename_ResidentCollectionInManyPartitions_IsCopiedUntilTheNextCheckpoint()
+    {
+        await using KeyspaceRunner node = ModuleSet.Open(Resident);
+        Fill(node, "SADD k0 #", count: 600);
+        int renames = 0;
+        bool isMoved()
+        {
+            long bytes = node.Keyspace.Statistics.JournalBytes;
+            Assert.AreEqual("+OK\r\n", node.Run($"RENAME k{renames} k{++renames}"));
+            return node.Keyspace.Statistics.JournalBytes < bytes + 100;
+        }
+
+        Assert.IsInRange(100, 200, Enumerable.Range(0, 300).TakeWhile(_ => isMoved()).Count());
+        await node.Keyspace.CheckpointAsync();
+        Assert.IsTrue(isMoved());
+    }
+
+    [TestMethod]
     public async Task RedisReplica_GetsTheRename()
     {
         await using KeyspaceRunner node = ModuleSet.Open(Moving);
@@ -172,16 +229,18 @@ public sealed class HeadMoveTests
     }
 
     [TestMethod]
-    public async Task RandomCommands_WithRollbacksAndCrashes_MatchCopying()
+    [DataRow(false)]
+    [DataRow(true)]
+    public async Task RandomCommands_WithRollbacksAndCrashes_MatchCopying(bool isResident)
     {
         for (int seed = 1; seed <= TestSize.Of(2, whenLong: 20); seed++)
         {
             var random = new Random(seed);
-            await using KeyspaceRunner plain = ModuleSet.Open();
-            await using KeyspaceRunner node = ModuleSet.Open(Moving);
+            await using KeyspaceRunner plain = ModuleSet.Open(Copying);
+            await using KeyspaceRunner node = ModuleSet.Open(isResident ? Resident : Moving);
             for (int step = 0; step < 400; step++)
             {
-                string[][] commands = [.. Enumerable.Range(0, random.Next(1, 5)).Select(_ => Draw(random))];
+                string[][] commands = [.. Enumerable.Range(0, random.Next(1, 5)).Select(_ => Draw(random, words: isResident ? 1100 : 80))];
                 string description = $"seed {seed}, step {step}: {string.Join("; ", commands.Select(words => string.Join(' ', words.Take(4))))}";
                 Assert.AreEqual(plain.Connection.RunTransaction(commands), node.Connection.RunTransaction(commands), description);
                 Array.ForEach([plain, node], runner => runner.Advance(10));
@@ -201,11 +260,11 @@ public sealed class HeadMoveTests
         }
     }
 
-    private static string[] Draw(Random random) => random.Next(300) == 0 ? ["FLUSHALL"] : string.Join(' ', Commands[random.Next(Commands.Length)].Split(' ')
+    private static string[] Draw(Random random, int words) => random.Next(300) == 0 ? ["FLUSHALL"] : string.Join(' ', Commands[random.Next(Commands.Length)].Split(' ')
         .Select(word => word switch
         {
             "K" => random.GetItems(["a", "b", "{a}c"], 1)[0],
-            "*" => string.Join(' ', Enumerable.Range(random.Next(4), 80)),
+            "*" => string.Join(' ', Enumerable.Range(random.Next(4), words)),
             _ => word.Replace("#", $"{random.Next(40)}", StringComparison.Ordinal),
         })).Split(' ');
 
