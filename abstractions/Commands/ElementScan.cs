@@ -36,7 +36,7 @@ public static class ElementScan
             return error;
         }
 
-        var page = new RespWriter { ProtocolVersion = call.Writer.ProtocolVersion };
+        var page = new RespWriter(capacity: 256) { ProtocolVersion = call.Writer.ProtocolVersion };
         long written = 0;
         ulong next = key.Exists ? Visit(key, type, cursor, options, writeValue, page, out written) : 0;
         call.Writer.Array(2);

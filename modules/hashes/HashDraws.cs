@@ -38,7 +38,7 @@ internal static class HashDraws
 
         if (wanted < 0)
         {
-            WriteHeader(call.Writer, -wanted, withValues);
+            call.Writer.Array(LengthOfReply(call.Writer, -wanted, withValues));
             RandomElements.WriteWithRepeats(call, key, HashRecord.Type, -wanted, (writer, field, in value) => WriteField(writer, field, value, withValues));
         }
         else
@@ -51,21 +51,17 @@ internal static class HashDraws
 
     private static void DrawDifferent(in CommandCall call, Key key, long wanted, bool withValues)
     {
-        // How many are found stands in front of them.
-        var fields = new RespWriter { ProtocolVersion = call.Writer.ProtocolVersion };
-        long found = 0;
+        (RespWriter writer, int mark, long found) = (call.Writer, call.Writer.Length, 0);
         RandomElements.Choose(call.Keyspace, key, HashRecord.Type, wanted, (field, in value) =>
         {
-            WriteField(fields, field, value, withValues);
+            WriteField(writer, field, value, withValues);
             found++;
         });
-        WriteHeader(call.Writer, found, withValues);
-        call.Writer.Raw(fields.Written);
+        writer.ArraySince(mark, LengthOfReply(writer, found, withValues));
     }
 
     /// <summary>Pairs are arrays of their own in RESP3, and lie flat in RESP2.</summary>
-    private static void WriteHeader(RespWriter writer, long fields, bool withValues) =>
-        writer.Array(withValues && !writer.IsResp3 ? fields * 2 : fields);
+    private static long LengthOfReply(RespWriter writer, long fields, bool withValues) => withValues && !writer.IsResp3 ? fields * 2 : fields;
 
     private static void WriteField(
         RespWriter writer, ReadOnlySpan<byte> field, in ElementValue value, bool withValues)

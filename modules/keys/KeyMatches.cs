@@ -10,7 +10,7 @@ internal sealed class KeyMatches
 {
     private readonly byte[]? _pattern;
     private readonly string? _typeName;
-    private readonly RespWriter _names = new();
+    private readonly RespWriter _names = new(capacity: 256);
     private long _count;
 
     /// <summary>Filters of a walk.</summary>

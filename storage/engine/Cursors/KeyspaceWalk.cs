@@ -1,4 +1,7 @@
+using System.Numerics;
+using System.Runtime.InteropServices;
 using Marekvs.Abstractions;
+using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
 
 namespace Marekvs.Storage.Engine;
@@ -22,7 +25,13 @@ internal sealed class KeyspaceWalk(KeyspaceData data, Presence presence, KeyRead
     /// <summary>A random key is chosen from a slice of a partition with about this many keys.</summary>
     private const int SliceKeys = 32;
 
+    /// <summary>A draw skips this many partitions at a time.</summary>
+    private const int SkippedPartitions = 128;
+
     private readonly List<FoundKey> _found = [];
+
+    /// <summary>The names of the packed keys that were found. They are copies, because a visitor may unpack keys.</summary>
+    private readonly RecordWriter _names = new();
     private readonly List<KeyEntry> _entries = [];
     private readonly List<(ulong Hash, uint Block)> _blocks = [];
     private readonly Dictionary<ushort, int> _uncounted = [];
@@ -48,11 +57,9 @@ internal sealed class KeyspaceWalk(KeyspaceData data, Presence presence, KeyRead
             cursor = Truncate((int)Math.Clamp(count, 1, int.MaxValue)) ?? cursor;
             count -= _found.Count;
             readsInline = true;
-
-            // Whoever is shown a key may wake others.
-            foreach ((byte[] name, KeyType type) in _found.ConvertAll(static key => (key.ReadName(), key.Type)))
+            foreach (FoundKey key in _found)
             {
-                visit(StoredName.ForClients(name), type);
+                visit(NameOf(key), key.Type);
             }
         }
         while (isLarge && count > 0 && cursor < End);
@@ -81,8 +88,8 @@ internal sealed class KeyspaceWalk(KeyspaceData data, Presence presence, KeyRead
 
             if (_found.Count > 0)
             {
-                FoundKey drawn = _found[(int)(choice * _found.Count(key => key.Hash < sliceEnd))];
-                return (StoredName.ForClients(drawn.ReadName()).ToArray(), null);
+                int inSlice = _found.FindLastIndex(key => key.Hash < sliceEnd) + 1;
+                return (NameOf(_found[(int)(choice * inSlice)]).ToArray(), null);
             }
 
             (at, rounds) = at < End ? (at, rounds) : (0, rounds - 1);
@@ -93,11 +100,30 @@ internal sealed class KeyspaceWalk(KeyspaceData data, Presence presence, KeyRead
 
     private static long SlicesOf(long keys) => 1 + (keys / SliceKeys);
 
+    private static long Sum(ReadOnlySpan<long> counts)
+    {
+        Vector<long> sums = default;
+        foreach (Vector<long> some in MemoryMarshal.Cast<long, Vector<long>>(counts))
+        {
+            sums += some;
+        }
+
+        return Vector.Sum(sums);
+    }
+
+    private ReadOnlySpan<byte> NameOf(in FoundKey key) => StoredName.ForClients(key.Name is { } name ? name : _names.Written[key.Copied]);
+
     /// <summary>The start of a random slice. Partitions are weighted by their keys, which hash tags may distribute unevenly.</summary>
     private ulong DrawSlice(int space, Random random)
     {
         long rank = (long)(random.NextDouble() * (presence.Count(data, space).Keys + _uncounted.Values.Sum()));
-        for (ushort partition = 0; partition < Limits.Partitions; partition++)
+        int first = 0;
+        for (long skipped; first < Limits.Partitions && rank >= (skipped = CountSkipped(space, first)); first += SkippedPartitions)
+        {
+            rank -= skipped;
+        }
+
+        for (ushort partition = (ushort)first; partition < Limits.Partitions; partition++)
         {
             long keys = CountIn(space, partition);
             if (rank < keys)
@@ -115,14 +141,43 @@ internal sealed class KeyspaceWalk(KeyspaceData data, Presence presence, KeyRead
     private void FindUncounted(int space)
     {
         _uncounted.Clear();
-        foreach (KeyEntry entry in touched.Where(entry => !entry.IsCounted && StoredName.SpaceOf(entry.Name) == space))
+        foreach (KeyEntry entry in touched)
         {
-            _uncounted[entry.Partition] = _uncounted.GetValueOrDefault(entry.Partition) + 1;
+            if (!entry.IsCounted && StoredName.SpaceOf(entry.Name) == space)
+            {
+                _uncounted[entry.Partition] = _uncounted.GetValueOrDefault(entry.Partition) + 1;
+            }
         }
     }
 
     private long CountIn(int space, ushort partition) =>
         data.CountIn(space, partition) + (_uncounted.Count == 0 ? 0 : _uncounted.GetValueOrDefault(partition));
+
+    /// <summary>The sum of <see cref="CountIn"/> over <see cref="SkippedPartitions"/>.</summary>
+    private long CountSkipped(int space, int first)
+    {
+        long sumOf(long[]? counts) => counts is null ? 0 : Sum(counts.AsSpan(first, SkippedPartitions));
+        long keys = sumOf(space == 0 ? data.Partitions.Keys : data.Databases.CountsOf(space)?.Keys);
+        if (space == 0 && data.Databases.HasSeveral)
+        {
+            foreach (SpaceCounts other in data.Databases.Counts)
+            {
+                keys -= sumOf(other.Keys);
+            }
+        }
+
+        foreach ((ushort partition, int count) in _uncounted)
+        {
+            keys += partition >= first && partition < first + SkippedPartitions ? count : 0;
+        }
+
+        return keys;
+    }
+
+    /// <summary>The start of the next partition that may have keys in any space.</summary>
+    private ulong SkipEmpty(int after) => _uncounted.Count > 0 ? KeyHash.FirstOf(after + 1)
+        : data.Partitions.Keys.AsSpan(after + 1).IndexOfAnyExcept(0) is >= 0 and int empty ? KeyHash.FirstOf(after + 1 + empty)
+        : End;
 
     /// <summary>Finds the next batch of keys in hash order, and moves the cursor behind it. It looks for one key more than is
     /// wanted, so that the last batch is recognized.</summary>
@@ -130,6 +185,7 @@ internal sealed class KeyspaceWalk(KeyspaceData data, Presence presence, KeyRead
     private KeyPageRequest? Gather(int space, ref ulong cursor, int wanted, Moment now, KeyPageCache pages, bool readsInline)
     {
         _found.Clear();
+        _names.Clear();
         KeyPage? page = null;
         if (data.HasColdKeys && cursor < End)
         {
@@ -142,7 +198,12 @@ internal sealed class KeyspaceWalk(KeyspaceData data, Presence presence, KeyRead
         }
 
         cursor = GatherResident(space, cursor, page?.To ?? End, wanted, now);
-        foreach (StoredKey stored in page?.Keys ?? [])
+        if (page is null)
+        {
+            return null;
+        }
+
+        foreach (StoredKey stored in page.Keys)
         {
             if (stored.Hash < cursor && !now.IsPast(stored.Deadline) && presence.IsHere(stored.Partition) &&
                 !data.ShardOf(stored.Partition).Has(stored.Hash, stored.Name) && data.Types.TypeOfOrder(stored.TypeOrder) is { } type)
@@ -151,7 +212,7 @@ internal sealed class KeyspaceWalk(KeyspaceData data, Presence presence, KeyRead
             }
         }
 
-        _found.Sort(static (left, right) => left.Hash.CompareTo(right.Hash));
+        _found.Sort();
         return null;
     }
 
@@ -189,57 +250,55 @@ internal sealed class KeyspaceWalk(KeyspaceData data, Presence presence, KeyRead
         for (long dead = 0, bytes = 0; from < end && _found.Count <= wanted && dead < Limits.ScanBatchKeys && bytes < BatchBytes;)
         {
             ushort partition = KeyHash.PartitionOf(from);
-            ulong to = Math.Min(end, KeyHash.FirstOf(partition + 1));
-            if (CountIn(space, partition) > 0 && presence.IsHere(partition))
+            if (CountIn(space, partition) == 0 || !presence.IsHere(partition))
             {
-                Shard shard = data.ShardOf(partition);
-                to = Collect(shard, space, from, to);
-                dead += AddLive(shard, now);
-                bytes += _entries.Sum(static entry => (long)entry.Name.Length);
+                from = Math.Min(end, SkipEmpty(after: partition));
+                continue;
             }
 
-            from = to;
+            Shard shard = data.ShardOf(partition);
+            _entries.Clear();
+            _blocks.Clear();
+            from = Math.Min(end, shard.Table.Collect(space, from, _entries, _blocks));
+            int first = _found.Count;
+            AddLive(shard, end, now, ref dead, ref bytes);
+            CollectionsMarshal.AsSpan(_found)[first..].Sort();
         }
 
         _entries.Clear();
         return from;
     }
 
-    /// <summary>Collects the next few resident keys of a partition.</summary>
-    /// <returns>The hash before which they are complete.</returns>
-    private ulong Collect(Shard shard, int space, ulong from, ulong to)
+    /// <summary>Adds the collected keys before a hash that readers see. It counts the others, and the bytes of unpacked names.</summary>
+    private void AddLive(Shard shard, ulong end, Moment now, ref long dead, ref long bytes)
     {
-        _entries.Clear();
-        _blocks.Clear();
-        to = Math.Min(to, shard.Table.Collect(space, from, _entries, _blocks));
-        _entries.RemoveAll(entry => entry.Hash >= to);
-        _blocks.RemoveAll(key => key.Hash >= to);
-        return to;
-    }
-
-    /// <summary>Adds the collected keys that readers see.</summary>
-    /// <returns>How many others there were.</returns>
-    private int AddLive(Shard shard, Moment now)
-    {
-        int all = _found.Count + _entries.Count + _blocks.Count;
         foreach (KeyEntry entry in _entries)
         {
-            if (entry.IsLive(now))
+            bytes += entry.Name.Length;
+            if (!entry.IsLive(now))
+            {
+                dead++;
+            }
+            else if (entry.Hash < end)
             {
                 _found.Add(new FoundKey(entry.Hash, data.Types.TypeOf(entry)!, entry.Name));
             }
         }
 
-        foreach ((ulong hash, uint block) in _blocks)
+        foreach ((ulong hash, uint place) in _blocks)
         {
-            ReadOnlySpan<byte> bytes = shard.Blocks.At(block);
-            if (!now.IsPast(KeyBlock.DeadlineIn(bytes)))
+            ReadOnlySpan<byte> block = shard.Blocks.At(place);
+            if (now.IsPast(KeyBlock.DeadlineIn(block)))
             {
-                _found.Add(new FoundKey(hash, data.Types.TypeOfOrder(KeyBlock.TypeIn(bytes))!, Name: null, shard.Blocks, block));
+                dead++;
+            }
+            else if (hash < end)
+            {
+                int start = _names.Length;
+                _names.WriteBytes(KeyBlock.NameIn(block));
+                _found.Add(new FoundKey(hash, data.Types.TypeOfOrder(KeyBlock.TypeIn(block))!, Name: null, start.._names.Length));
             }
         }
-
-        return all - _found.Count;
     }
 
     /// <summary>Cuts the batch to a length. Keys of one hash stay together, since the cursor cannot point between them.</summary>
@@ -265,11 +324,9 @@ internal sealed class KeyspaceWalk(KeyspaceData data, Presence presence, KeyRead
     /// <param name="Hash">Its place in the order.</param>
     /// <param name="Type">What it shows.</param>
     /// <param name="Name">Its name, unless it is packed.</param>
-    /// <param name="Blocks">Where it is then.</param>
-    /// <param name="Block">And which.</param>
-    private readonly record struct FoundKey(
-        ulong Hash, KeyType Type, byte[]? Name, KeyBlocks? Blocks = null, uint Block = 0)
+    /// <param name="Copied">Where its name is in <see cref="_names"/> then.</param>
+    private readonly record struct FoundKey(ulong Hash, KeyType Type, byte[]? Name, Range Copied = default) : IComparable<FoundKey>
     {
-        public byte[] ReadName() => Name ?? KeyBlock.NameIn(Blocks!.At(Block)).ToArray();
+        public int CompareTo(FoundKey other) => Hash.CompareTo(other.Hash);
     }
 }

@@ -33,6 +33,22 @@ public sealed class RandomkeyTests : CommandTests
     }
 
     [TestMethod]
+    [DataRow(0)]
+    [DataRow(1)]
+    public void Randomkey_KeysInSeveralDatabases_DrawsEvenlyFromTheSelectedOne(int database)
+    {
+        Keyspace.Connection.Database = 2;
+        LargeKeys.Fill(Keyspace, "SET other# v", count: 300);
+        Keyspace.Connection.Database = database;
+        LargeKeys.Fill(Keyspace, "SET k# v", count: 40);
+
+        var draws = Enumerable.Range(0, 4000).CountBy(_ => Keyspace.Run("RANDOMKEY")).ToDictionary();
+
+        Assert.HasCount(40, draws);
+        Assert.IsTrue(draws.All(static draw => draw.Key.Contains("\nk", StringComparison.Ordinal) && draw.Value is > 50 and < 150));
+    }
+
+    [TestMethod]
     public void Randomkey_KeyExpired_IsNotChosen()
     {
         Given("SET a 1 PX 1", "SET b 1");
