@@ -16,6 +16,9 @@ public sealed class RecordWriter
     private readonly int _restartCapacity;
     private byte[] _buffer;
 
+    /// <summary>The last buffer that was given back, until it is collected. Reusing it saves the full collections that large arrays cause.</summary>
+    private WeakReference<byte[]>? _released;
+
     /// <summary>Creates a writer.</summary>
     /// <param name="capacity">Bytes to begin with.</param>
     /// <param name="kept">Bytes a cleared writer keeps; a larger buffer is given back.</param>
@@ -60,6 +63,7 @@ public sealed class RecordWriter
         if (_buffer.Length > _kept)
         {
             Room?.NoteGarbage();
+            (_released ??= new(_buffer)).SetTarget(_buffer);
             _buffer = new byte[_restartCapacity];
         }
     }
@@ -198,16 +202,33 @@ public sealed class RecordWriter
             Reserving?.Invoke(size);
         }
 
-        if (Room is null || size < HeapRoom.AskFrom)
-        {
-            PaceLarge(size);
-            Array.Resize(ref _buffer, size);
-            return;
-        }
-
-        byte[] larger = Room.Allocate(size);
+        byte[] larger = TakeReleased((int)needed, size) ?? Allocate(size);
         Written.CopyTo(larger);
         _buffer = larger;
+    }
+
+    private byte[]? TakeReleased(int needed, int size)
+    {
+        if (_released is null || !_released.TryGetTarget(out byte[]? released) || released.Length < needed || released.Length > 2L * size)
+        {
+            return null;
+        }
+
+        // It counts as used already, but stops being garbage.
+        Room?.Take(0);
+        _released.SetTarget([]);
+        return released;
+    }
+
+    private byte[] Allocate(int size)
+    {
+        if (Room is not null && size >= HeapRoom.AskFrom)
+        {
+            return Room.Allocate(size);
+        }
+
+        PaceLarge(size);
+        return new byte[size];
     }
 }
 

@@ -107,6 +107,25 @@ public sealed class HeapRoomTests
         Assert.AreEqual(1000, writer.Length);
     }
 
+    [TestMethod]
+    public void RecordWriter_GrowsAgain_ReusesTheReleasedBufferOnlyWhileThereIsRoom()
+    {
+        var writer = new RecordWriter { Room = Room(live: 0, garbage: 0) };
+        writer.Reserve((int)Megabyte);
+        ReadOnlyMemory<byte> first = writer.WrittenMemory;
+        writer.Clear();
+
+        writer.WriteByte(7);
+        writer.Reserve((int)Megabyte);
+        Assert.IsTrue(first.Span.Overlaps(writer.Written));
+        Assert.AreEqual(7, writer.Written[0]);
+
+        writer.Clear();
+        _live = HeapBytes;
+        Assert.ThrowsExactly<InsufficientMemoryException>(() => writer.Reserve((int)Megabyte));
+        GC.KeepAlive(first);
+    }
+
     private HeapRoom Room(long live, long garbage)
     {
         (_live, _garbage) = (live, garbage);

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Text;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Commands;
@@ -47,14 +48,15 @@ internal static class BitCombinations
         KeyType? before = destination.Type;
         ResultBuilder result = destination.Replace();
         result.Expect(records: 1, length);
-        byte[] buffer = new byte[Math.Min(length, Limits.ValuePartBytes)];
-        for (int offset = 0; offset < length; offset += buffer.Length)
+        byte[] buffer = ArrayPool<byte>.Shared.Rent(Math.Min(length, Limits.ValuePartBytes));
+        for (int offset = 0; offset < length; offset += Limits.ValuePartBytes)
         {
-            Span<byte> part = buffer.AsSpan(0, Math.Min(buffer.Length, length - offset));
+            Span<byte> part = buffer.AsSpan(0, Math.Min(Limits.ValuePartBytes, length - offset));
             Combine(call, name, offset, part);
             result.Append(StringRecord.Kind, part, length);
         }
 
+        ArrayPool<byte>.Shared.Return(buffer);
         result.Publish();
         if (length > 0)
         {

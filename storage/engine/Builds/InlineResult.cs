@@ -73,6 +73,13 @@ internal sealed class InlineResult(KeyspaceCall call, CallEffects effects, Keysp
     {
         Invariant.That(!_isReplaced && _elements == 0, "a result is one value, or elements");
         Expect(records: 1, length);
+        if (_valueKind is null)
+        {
+            // The buffer grows once.
+            _buffer.Reserve(length);
+            _buffer.Truncate(0);
+        }
+
         _valueKind = kind;
         _buffer.WriteBytes(part);
     }
