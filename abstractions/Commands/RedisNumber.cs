@@ -3,6 +3,7 @@ using System.Buffers.Text;
 using System.Globalization;
 using System.Runtime.CompilerServices;
 using System.Text;
+using System.Text.Unicode;
 
 namespace Marekvs.Abstractions.Commands;
 
@@ -15,10 +16,13 @@ public static class RedisNumber
     private static readonly SearchValues<byte> DecimalBytes = SearchValues.Create("0123456789.eE+-"u8);
 
     /// <summary>Redis writes whole doubles up to here as integers: half of what 64 bits hold.</summary>
-    internal const double IntegerMax = long.MaxValue / 2;
+    private const double IntegerMax = long.MaxValue / 2;
 
     /// <summary>Redis's own bound for a number with a fraction.</summary>
     internal const int DoubleBytesMax = 5 * 1024;
+
+    /// <summary>Room for any double that <see cref="FormatDouble"/> writes.</summary>
+    internal const int FormattedBytesMax = 32;
 
     private const int PlainZerosMax = 7;
     private const int PlainExponentMax = 4;
@@ -115,26 +119,7 @@ public static class RedisNumber
     /// digits that read back the same, in plain notation while they are few and near the point, else with an exponent.
     /// </summary>
     /// <param name="value">A finite number or an infinity.</param>
-    public static string Format(double value)
-    {
-        if (double.IsInfinity(value))
-        {
-            return value > 0 ? "inf" : "-inf";
-        }
-
-        if (value == 0)
-        {
-            return double.IsNegative(value) ? "-0" : "0";
-        }
-
-        if (Math.Abs(value) <= IntegerMax && Math.Truncate(value) == value)
-        {
-            return ((long)value).ToString(CultureInfo.InvariantCulture);
-        }
-
-        string shortest = Math.Abs(value).ToString("R", CultureInfo.InvariantCulture);
-        return (value < 0 ? "-" : "") + Layout(DigitsOf(shortest, out int exponent), exponent);
-    }
+    public static string Format(double value) => Encoding.ASCII.GetString(FormatDouble(value, stackalloc byte[FormattedBytesMax]));
 
     /// <summary>Writes an integer into a buffer.</summary>
     /// <param name="value">The integer.</param>
@@ -146,6 +131,26 @@ public static class RedisNumber
         return destination[..length];
     }
 
+    /// <summary>Writes a double into a buffer, as <see cref="Format(double)"/> does.</summary>
+    internal static ReadOnlySpan<byte> FormatDouble(double value, Span<byte> destination)
+    {
+        if (double.IsInfinity(value))
+        {
+            return value > 0 ? "inf"u8 : "-inf"u8;
+        }
+
+        if (Math.Abs(value) <= IntegerMax && Math.Truncate(value) == value)
+        {
+            return value == 0 && double.IsNegative(value) ? "-0"u8 : Format((long)value, destination);
+        }
+
+        Span<byte> shortest = stackalloc byte[FormattedBytesMax];
+        Math.Abs(value).TryFormat(shortest, out int length, "R", CultureInfo.InvariantCulture);
+        int sign = value < 0 ? 1 : 0;
+        destination[0] = (byte)'-';
+        return destination[..(sign + Layout(DigitsOf(shortest[..length], out int exponent), exponent, destination[sign..]))];
+    }
+
     private static bool IsWrittenAsZero(ReadOnlySpan<byte> text)
     {
         int exponent = text.IndexOfAny((byte)'e', (byte)'E');
@@ -154,37 +159,50 @@ public static class RedisNumber
 
     /// <summary>The significant digits of a number in .NET's shortest notation, and the power of ten of the first.
     /// </summary>
-    private static string DigitsOf(string shortest, out int exponent)
+    private static ReadOnlySpan<byte> DigitsOf(Span<byte> shortest, out int exponent)
     {
-        int mark = shortest.IndexOf('E', StringComparison.Ordinal);
-        string mantissa = mark < 0 ? shortest : shortest[..mark];
-        int shift = mark < 0 ? 0 : int.Parse(shortest.AsSpan(mark + 1), CultureInfo.InvariantCulture);
-        int point = mantissa.IndexOf('.', StringComparison.Ordinal);
-        int whole = point < 0 ? mantissa.Length : point;
-        string all = mantissa.Replace(".", "", StringComparison.Ordinal);
-        string digits = all.TrimStart('0');
+        int mark = shortest.IndexOf((byte)'E');
+        int shift = mark < 0 ? 0 : int.Parse(shortest[(mark + 1)..], CultureInfo.InvariantCulture);
+        Span<byte> all = mark < 0 ? shortest : shortest[..mark];
+        int point = all.IndexOf((byte)'.');
+        int whole = point < 0 ? all.Length : point;
+        if (point >= 0)
+        {
+            all[(point + 1)..].CopyTo(all[point..]);
+            all = all[..^1];
+        }
+
+        Span<byte> digits = all.TrimStart((byte)'0');
         exponent = shift + whole - 1 - (all.Length - digits.Length);
-        return digits.TrimEnd('0');
+        return digits.TrimEnd((byte)'0');
     }
 
-    private static string Layout(string digits, int exponent)
+    /// <returns>The bytes written.</returns>
+    private static int Layout(ReadOnlySpan<byte> digits, int exponent, Span<byte> text)
     {
+        ReadOnlySpan<byte> zeros = "0000000"u8;
         int lastPower = exponent - digits.Length + 1;
-        if (lastPower >= 0 && exponent < digits.Length + PlainZerosMax)
+        bool isPlain = lastPower >= 0 ? lastPower <= PlainZerosMax : lastPower > -PlainZerosMax || Math.Abs(exponent) < PlainExponentMax;
+        int length;
+        if (!isPlain)
         {
-            return digits + new string('0', lastPower);
+            Utf8.TryWrite(
+                text, CultureInfo.InvariantCulture,
+                $"{digits[..1]}{(digits.Length > 1 ? "." : "")}{digits[1..]}e{(exponent < 0 ? '-' : '+')}{Math.Abs(exponent)}", out length);
+        }
+        else if (lastPower >= 0)
+        {
+            Utf8.TryWrite(text, CultureInfo.InvariantCulture, $"{digits}{zeros[..lastPower]}", out length);
+        }
+        else if (exponent < 0)
+        {
+            Utf8.TryWrite(text, CultureInfo.InvariantCulture, $"0.{zeros[..(-exponent - 1)]}{digits}", out length);
+        }
+        else
+        {
+            Utf8.TryWrite(text, CultureInfo.InvariantCulture, $"{digits[..(exponent + 1)]}.{digits[(exponent + 1)..]}", out length);
         }
 
-        if (lastPower < 0 && (lastPower > -PlainZerosMax || Math.Abs(exponent) < PlainExponentMax))
-        {
-            return exponent < 0
-                ? "0." + new string('0', -exponent - 1) + digits
-                : $"{digits.AsSpan(0, exponent + 1)}.{digits.AsSpan(exponent + 1)}";
-        }
-
-        string fraction = digits.Length > 1 ? "." + digits[1..] : "";
-        return string.Create(
-            CultureInfo.InvariantCulture,
-            $"{digits[0]}{fraction}e{(exponent < 0 ? '-' : '+')}{Math.Abs(exponent)}");
+        return length;
     }
 }
