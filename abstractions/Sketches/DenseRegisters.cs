@@ -93,29 +93,6 @@ internal static class DenseRegisters
         }
     }
 
-    /// <summary>Counts how many registers have each value.</summary>
-    /// <param name="dense">The registers.</param>
-    /// <param name="counts">Receives as many numbers as there are values.</param>
-    public static void CountValues(ReadOnlySpan<byte> dense, Span<int> counts)
-    {
-        // Neighbours often have the same value; numbers of their own for each of four let them be counted at once.
-        Span<int> lanes = stackalloc int[GroupRegisters * ValueCount];
-        lanes.Clear();
-        for (; dense.Length >= GroupBytes; dense = dense[GroupBytes..])
-        {
-            int bits = ReadGroup(dense);
-            lanes[bits & Max]++;
-            lanes[ValueCount + ((bits >> Bits) & Max)]++;
-            lanes[(2 * ValueCount) + ((bits >> (2 * Bits)) & Max)]++;
-            lanes[(3 * ValueCount) + (bits >> (3 * Bits))]++;
-        }
-
-        for (int i = 0; i < ValueCount; i++)
-        {
-            counts[i] = lanes[i] + lanes[ValueCount + i] + lanes[(2 * ValueCount) + i] + lanes[(3 * ValueCount) + i];
-        }
-    }
-
     /// <summary>Spreads the sixteen registers of a block over one byte each.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static Vector128<byte> ReadBlock(ReadOnlySpan<byte> dense, int block)

@@ -12,11 +12,14 @@ public static class HyperLogLogEstimate
     /// <param name="registers">All registers, one byte each.</param>
     public static long Of(ReadOnlySpan<byte> registers)
     {
-        Span<byte> dense = stackalloc byte[DenseRegisters.Bytes];
-        dense.Clear();
-        DenseRegisters.Raise(dense, registers);
+        // Only about twenty values occur, and a vectorized pass for each is faster than one that counts them all.
         Span<int> counts = stackalloc int[DenseRegisters.ValueCount];
-        DenseRegisters.CountValues(dense, counts);
+        counts.Clear();
+        for (int value = 0, left = registers.Length; value < counts.Length && left > 0; left -= counts[value++])
+        {
+            counts[value] = registers.Count((byte)value);
+        }
+
         return OfCounts(counts);
     }
 

@@ -156,18 +156,15 @@ public readonly ref struct HyperLogLogView
     /// <exception cref="RecordFormatException">The value is corrupt.</exception>
     public long Count()
     {
-        Span<int> counts = stackalloc int[DenseRegisters.ValueCount];
         if (IsDense)
         {
-            DenseRegisters.CountValues(Registers, counts);
-        }
-        else
-        {
-            counts.Clear();
-            CountRuns(counts);
+            Span<byte> registers = stackalloc byte[HyperLogLog.Registers];
+            registers.Clear();
+            RaiseTo(registers);
+            return HyperLogLogEstimate.Of(registers);
         }
 
-        return HyperLogLogEstimate.OfCounts(counts);
+        return CountSparse();
     }
 
     /// <summary>Finds the run a register is in.</summary>
@@ -195,8 +192,10 @@ public readonly ref struct HyperLogLogView
         throw Corrupt();
     }
 
-    private void CountRuns(Span<int> counts)
+    private long CountSparse()
     {
+        Span<int> counts = stackalloc int[DenseRegisters.ValueCount];
+        counts.Clear();
         int registers = 0;
         for (ReadOnlySpan<byte> runs = Registers; !runs.IsEmpty;)
         {
@@ -206,10 +205,7 @@ public readonly ref struct HyperLogLogView
             runs = runs[run.Bytes..];
         }
 
-        if (registers != HyperLogLog.Registers)
-        {
-            throw Corrupt();
-        }
+        return registers == HyperLogLog.Registers ? HyperLogLogEstimate.OfCounts(counts) : throw Corrupt();
     }
 
     private static RecordFormatException Corrupt() => new("a HyperLogLog has more or fewer registers than it must");
