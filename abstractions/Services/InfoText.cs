@@ -24,7 +24,7 @@ public sealed class InfoText
         _text.Append(name).Append(':').Append(value).Append("\r\n");
 
     /// <summary>Adds a whole number.</summary>
-    public void Add(string name, long value) => Add(name, value.ToString(CultureInfo.InvariantCulture));
+    public void Add(string name, long value) => _text.Append(CultureInfo.InvariantCulture, $"{name}:{value}\r\n");
 
     /// <summary>Adds 1 or 0.</summary>
     public void Add(string name, bool value) => Add(name, value ? 1 : 0);

@@ -47,6 +47,7 @@ internal sealed class CommandTable
         _commands = [.. commands.Values.OrderBy(entry => entry.Spec.Name, StringComparer.Ordinal)];
         _commands.ForEach(entry => entry.IndexSubcommands());
         _offered = _index = new NameIndex<CommandEntry>(commands);
+        All = [.. _commands.SelectMany(entry => entry.Subcommands.Prepend(entry))];
         foreach (CommandEntry entry in All)
         {
             entry.Index = Count++;
@@ -60,8 +61,7 @@ internal sealed class CommandTable
     public IReadOnlyList<CommandEntry> Commands => _commands;
 
     /// <summary>The commands and all subcommands.</summary>
-    public IEnumerable<CommandEntry> All =>
-        _commands.SelectMany(entry => entry.Subcommands.Prepend(entry));
+    public IReadOnlyList<CommandEntry> All { get; }
 
     /// <summary>Finds a command or a container by its name alone.</summary>
     /// <param name="name">The name in any case, without a subcommand.</param>

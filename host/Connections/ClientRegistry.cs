@@ -113,8 +113,10 @@ internal sealed class ClientRegistry : IDisposable
     public int BlockedCount => _sessions.Count(session => session.Value.Wait is SessionWait.Keys or SessionWait.Pause);
 
     /// <summary>The connections by number; those being closed are left out.</summary>
-    public IReadOnlyList<Session> Sessions =>
-        [.. _sessions.Values.Where(session => !session.IsGone).OrderBy(session => session.Id)];
+    public IReadOnlyList<Session> Sessions => [.. Unordered.OrderBy(static session => session.Id)];
+
+    /// <summary>The same without a snapshot or an order, for sums.</summary>
+    public IEnumerable<Session> Unordered => _sessions.Select(static pair => pair.Value).Where(static session => !session.IsGone);
 
     /// <summary>Finds a connection.</summary>
     /// <param name="id">Its number.</param>

@@ -13,8 +13,8 @@ internal sealed class ClientStatisticsService(ClientRegistry clients, RateSample
     ];
 
     public (long Input, long Output) LargestBuffers => (
-        clients.Sessions.Select(static session => session.QueryBytes).DefaultIfEmpty().Max(),
-        clients.Sessions.Select(static session => session.OutputBytes).DefaultIfEmpty().Max());
+        clients.Unordered.Select(static session => session.QueryBytes).DefaultIfEmpty().Max(),
+        clients.Unordered.Select(static session => session.OutputBytes).DefaultIfEmpty().Max());
 
     public (double Input, double Output) BytesPerSecond => (sampler.Rates.InputBytes, sampler.Rates.OutputBytes);
 
@@ -24,11 +24,11 @@ internal sealed class ClientStatisticsService(ClientRegistry clients, RateSample
 
     public int Tracking => clients.Tracking.Count;
 
-    public int Watching => clients.Sessions.Count(static session => session.Transaction.Commands.Watches.Count > 0);
+    public int Watching => clients.Unordered.Count(static session => session.Transaction.Commands.Watches.Count > 0);
 
     public long ErrorReplies => clients.Statistics.Errors.Total;
 
     public IReadOnlyList<(string Reason, long Count)> Denials => [.. Reasons.Select(one => (one.Name, clients.Users.Log.CountOf(one.Reason)))];
 
-    public int CountActive(TimeSpan within) => clients.Sessions.Count(session => clients.Time.GetElapsedTime(session.LastInteraction) < within);
+    public int CountActive(TimeSpan within) => clients.Unordered.Count(session => clients.Time.GetElapsedTime(session.LastInteraction) < within);
 }

@@ -33,7 +33,7 @@ internal sealed class CommandService(ClientRegistry clients) : ICommandCatalog, 
         };
 
     public SlowCalls ReadSlowCalls() =>
-        Table.All.Aggregate(SlowCalls.None, static (sum, entry) => entry.Slow.Count == 0 ? sum : SlowCalls.Sum(sum, entry.Slow));
+        Table.All.Where(static entry => entry.Slow.Count > 0).Select(static entry => entry.Slow).Aggregate(SlowCalls.None, SlowCalls.Sum);
 
     public IEnumerable<(string Code, long Count)> ReadErrors()
     {

@@ -19,7 +19,7 @@ internal sealed class StatisticsService(
     public DateTimeOffset MemoryPeakAt => sampler.MemoryPeakAt;
 
     public (long Bytes, long OutputBytes) ReadClientMemory() =>
-        (clients.Sessions.Sum(static session => session.MemoryBytes), clients.Sessions.Sum(static session => session.OutputBytes));
+        (clients.Unordered.Sum(static session => session.MemoryBytes), clients.Unordered.Sum(static session => session.OutputBytes));
 
     public IReadOnlyList<NodeStatistic> ReadAll()
     {

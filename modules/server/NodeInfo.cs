@@ -1,5 +1,4 @@
 using System.Runtime.InteropServices;
-using Marekvs.Abstractions.Modules;
 using Marekvs.Abstractions.Services;
 
 namespace Marekvs.Modules.Server;
@@ -9,6 +8,9 @@ internal sealed class NodeInfo(
     INodeState state, INodeSettings settings, IRuntimeConfig config, INodePorts ports, INodeTls tls, IClusterTopology cluster,
     ILoadedExtensions extensions, TimeProvider time)
 {
+    private string[] ModuleLines => field ??=
+        [.. extensions.Modules.Select(static one => $"name={one.Module.ListedName},ver={ModuleVersion.Of(one.Module)},api=1")];
+
     public void WriteServer(InfoText text)
     {
         TimeSpan uptime = state.Uptime;
@@ -67,9 +69,9 @@ internal sealed class NodeInfo(
 
     public void WriteModules(InfoText text)
     {
-        foreach ((IModule module, _) in extensions.Modules)
+        foreach (string line in ModuleLines)
         {
-            text.Add("module", $"name={module.ListedName},ver={ModuleVersion.Of(module)},api=1");
+            text.Add("module", line);
         }
     }
 
