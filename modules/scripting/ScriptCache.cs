@@ -15,12 +15,14 @@ internal sealed class ScriptCache
     private static Script? _last;
 
     private readonly Lock _lock = new();
+
+    /// <summary>The scripts that may be evicted.</summary>
+    private readonly List<Script> _passing = [];
     private ConcurrentDictionary<ScriptDigest, Script> _scripts = new();
     private volatile CommonSettings _settings = new();
     private long _uses = 1;
     private long _bytes;
     private long _evicted;
-    private int _passing;
 
     /// <summary>How many scripts there are.</summary>
     public int Count => _scripts.Count;
@@ -71,7 +73,7 @@ internal sealed class ScriptCache
         {
             lock (_lock)
             {
-                _passing -= script.IsLoaded || _scripts.GetValueOrDefault(script.Digest) != script ? 0 : 1;
+                _passing.Remove(script);
                 script.IsLoaded = true;
             }
         }
@@ -86,7 +88,8 @@ internal sealed class ScriptCache
         {
             _scripts = new ConcurrentDictionary<ScriptDigest, Script>();
             _settings = new CommonSettings();
-            (_passing, _bytes) = (0, 0);
+            _passing.Clear();
+            _bytes = 0;
         }
     }
 
@@ -105,7 +108,8 @@ internal sealed class ScriptCache
             {
                 Use(script);
                 _bytes += script.Bytes;
-                if (++_passing > Limits.EvalScriptsMax)
+                _passing.Add(script);
+                if (_passing.Count > Limits.EvalScriptsMax)
                 {
                     EvictOne();
                 }
@@ -117,10 +121,15 @@ internal sealed class ScriptCache
 
     private void EvictOne()
     {
-        Script oldest = _scripts.Values.Where(script => !script.IsLoaded).MinBy(script => script.UsedAt)!;
+        Script oldest = _passing[0];
+        foreach (Script script in _passing)
+        {
+            oldest = script.UsedAt < oldest.UsedAt ? script : oldest;
+        }
+
         _scripts.TryRemove(oldest.Digest, out _);
         _bytes -= oldest.Bytes;
-        _passing--;
+        _passing.Remove(oldest);
         _evicted++;
     }
 
