@@ -27,6 +27,7 @@ public sealed class ProbabilisticModule : IModule
     private const string ByChunk = "O(N) where N is the size of the chunk.";
     private const string ByRows = "O(N*D) where N is the number of items and D the depth.";
     private const string ByHeap = "O(N*(D+K)) where N is the number of items and D the depth.";
+    private const string ByBuffered = "O(N) where N is the number of buffered observations.";
     private const string ByCentroids = "O(C*log(C) + N) where C is the compression and N the number of arguments.";
 
     private static readonly KeySpec Reads = KeySpec.One.Used(RO | Access);
@@ -113,10 +114,10 @@ public sealed class ProbabilisticModule : IModule
             Row("TDIGEST.CDF", -3, Looks, Reads, DigestReads.Cdf, "2.4.0", ByCentroids, "Estimates the fractions of a t-digest below values."),
             Row("TDIGEST.CREATE", -2, Adds | Fast, Creates, DigestWrites.Create, "2.4.0", Constant, "Creates a t-digest."),
             Row("TDIGEST.INFO", 2, Looks, Reads, DigestReads.Info, "2.4.0", ByCentroids, "Describes a t-digest."),
-            Row("TDIGEST.MAX", 2, Looks, Reads, DigestReads.Max, "2.4.0", ByCentroids, "Returns the largest observation of a t-digest."),
+            Row("TDIGEST.MAX", 2, Looks, Reads, DigestReads.Max, "2.4.0", ByBuffered, "Returns the largest observation of a t-digest."),
             Row("TDIGEST.MERGE", -4, Adds, Merges, DigestWrites.Merge, "2.4.0", "O(N*C*log(C)) where N is the number of sources and C the compression.", "Adds t-digests to another, or replaces it with them.")
                 .Plain(),
-            Row("TDIGEST.MIN", 2, Looks, Reads, DigestReads.Min, "2.4.0", ByCentroids, "Returns the smallest observation of a t-digest."),
+            Row("TDIGEST.MIN", 2, Looks, Reads, DigestReads.Min, "2.4.0", ByBuffered, "Returns the smallest observation of a t-digest."),
             Row("TDIGEST.QUANTILE", -3, Looks, Reads, DigestReads.Quantile, "2.4.0", ByCentroids, "Estimates quantiles of a t-digest."),
             Row("TDIGEST.RANK", -3, Looks, Reads, DigestReads.Rank, "2.4.0", ByCentroids, "Estimates the ranks of values in a t-digest."),
             Row("TDIGEST.RESET", 2, Adds | Fast, KeySpec.One.Used(RW | Delete), DigestWrites.Reset, "2.4.0", Constant, "Removes all observations of a t-digest.")

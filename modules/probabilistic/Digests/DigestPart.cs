@@ -86,13 +86,27 @@ internal sealed class DigestPart : OwnedPart
     public Centroids Load(Key key, List<byte[]>? names = null)
     {
         var digest = new Centroids();
-        for (ElementCursor walk = key.Scan(TDigest.Pages, SketchRecords.PageName(Array, 0)); walk.MoveNext() && SketchRecords.IdIn(walk.Element) == Array;)
+        for (ElementCursor walk = ScanPages(key); MoveNextPage(walk);)
         {
             ReadPage(walk.Element, walk.Value.Payload, digest);
             names?.Add(walk.Element.ToArray());
         }
 
         return digest;
+    }
+
+    /// <summary>Widens the range of a digest to this part's, without reading the centroids.</summary>
+    public void ReadRange(Key key, Centroids digest)
+    {
+        for (ElementCursor walk = ScanPages(key); MoveNextPage(walk);)
+        {
+            var reader = new RecordReader(SketchRecords.IndexIn(walk.Element) == 0 ? walk.Value.Payload[..(2 * sizeof(double))] : walk.Value.Payload);
+            while (reader.Remaining > 0)
+            {
+                double value = ReadFinite(ref reader);
+                digest.Cover(value, value);
+            }
+        }
     }
 
     /// <summary>Buffers values, and compresses whenever the buffer is full.</summary>
@@ -182,6 +196,10 @@ internal sealed class DigestPart : OwnedPart
         Require(double.IsFinite(value), "value of a t-digest");
         return value;
     }
+
+    private ElementCursor ScanPages(Key key) => key.Scan(TDigest.Pages, SketchRecords.PageName(Array, 0));
+
+    private bool MoveNextPage(ElementCursor walk) => walk.MoveNext() && SketchRecords.IdIn(walk.Element) == Array;
 
     /// <summary>The size of the buffer beside so many centroids.</summary>
     private int Room(int merged) => Math.Clamp(Centroids.CapacityFor(Compression) - 1 - merged, 1, BufferedMax);

@@ -14,9 +14,9 @@ internal static class DigestReads
 
     private delegate double Answer(Distribution distribution, ReadOnlySpan<byte> argument);
 
-    public static Reply Min(in CommandCall call) => Write(call, Load(call).Min);
+    public static Reply Min(in CommandCall call) => Write(call, ReadRange(call).Min);
 
-    public static Reply Max(in CommandCall call) => Write(call, Load(call).Max);
+    public static Reply Max(in CommandCall call) => Write(call, ReadRange(call).Max);
 
     public static Reply Quantile(in CommandCall call) => WriteEach(call, static (distribution, argument) =>
         Real(argument, "ERR T-Digest: error parsing quantile") is >= 0 and <= 1 and double quantile
@@ -67,6 +67,18 @@ internal static class DigestReads
             ("Observations", (long)weight),
             ("Total compressions", digest.Compressions),
             ("Memory usage", Overhead + (CentroidBytes * capacity)));
+    }
+
+    private static (double Min, double Max) ReadRange(in CommandCall call)
+    {
+        Key key = call.Open(call.Args[1]);
+        var range = new Centroids();
+        foreach (DigestPart part in DigestWrites.Existing(key).All)
+        {
+            part.ReadRange(key, range);
+        }
+
+        return range.Min <= range.Max ? (range.Min, range.Max) : (double.NaN, double.NaN);
     }
 
     private static Distribution Load(in CommandCall call)

@@ -1,6 +1,7 @@
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Commands;
 using Marekvs.Modules.TimeSeries.Ranges;
+using Marekvs.Modules.TimeSeries.Records;
 using Marekvs.Modules.TimeSeries.Samples;
 
 namespace Marekvs.Modules.TimeSeries.Queries;
@@ -72,6 +73,11 @@ internal sealed class LabelQuery
 
     /// <summary>The number of values in a row.</summary>
     public int Width => Math.Max(1, Range?.Aggregators[0].Length ?? 0);
+
+    /// <summary>What TS.QUERYLABELS lists of a series with these labels.</summary>
+    public IEnumerable<byte[]> WordsIn(byte[]? labels) => ValuesOf is null
+        ? LabelSet.Read(labels).Select(static label => label.Name)
+        : LabelSet.Read(labels).Where(label => label.Name.AsSpan().SequenceEqual(ValuesOf)).Select(static label => label.Value);
 
     private void ParseQueryLabels(CommandArgs args)
     {

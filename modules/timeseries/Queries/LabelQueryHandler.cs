@@ -1,3 +1,4 @@
+using Marekvs.Abstractions;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Hosting;
 using Marekvs.Abstractions.Records;
@@ -32,12 +33,20 @@ public sealed class LabelQueryHandler(SeriesIndexer indexer) : IQueryHandler
         int space = cursor?.Space ?? query.Space;
         var rows = new IndexRows(index, space);
         IEnumerable<byte[]> names = labels.Filter?.Candidates(rows, cursor?.Name) ?? rows.Series(cursor?.Name);
+        HashSet<byte[]>? listed = labels.Command == LabelCommand.QueryLabels ? new(BytesComparer.Instance) : null;
         (var page, RangePosition? resumed) = (new RecordWriter(), cursor?.Rest);
         foreach (byte[] name in (resumed is null ? names : names.Prepend(cursor!.Name)).Where(name => query.Share.Contains(KeyAddress.PartitionOf(name))))
         {
             cancellation.ThrowIfCancellationRequested();
+            if (listed?.IsSupersetOf(labels.WordsIn(rows.LabelsOf(name))) == true)
+            {
+                // It adds nothing, so its key need not be read.
+                continue;
+            }
+
             SeriesResult? result = await index.ReadKeyAsync(space, name, key => SeriesResult.Of(labels, key, resumed, PageBytes), cancellation);
             result?.Write(page);
+            listed?.UnionWith(labels.WordsIn(result?.Labels));
             if (page.Length >= PageBytes)
             {
                 return QueryMessages.Write(new QueryCursor(query.Node, query.Share, space, name, result!.Rest), page.Written);

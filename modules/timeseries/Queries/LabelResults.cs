@@ -22,7 +22,7 @@ internal sealed class LabelResults(LabelQuery query)
         }
         else if (query.Command == LabelCommand.QueryLabels)
         {
-            LabelSet.Read(series.Labels).ForEach(label => _words.Add(query.ValuesOf is null ? label.Name : label.Value));
+            _words.UnionWith(query.WordsIn(series.Labels));
         }
         else if (query.Grouping is not null)
         {
