@@ -44,7 +44,7 @@ internal static class ArrayAggregates
         ElementWalk walk = array.Walk(new SlotRange(range.Low, range.High));
         return operation switch
         {
-            Operation.Sum => FoldNumbers(call, walk, static (sum, next) => sum.GetValueOrDefault().Add(next)),
+            Operation.Sum => Write(call, Sum(walk)),
             Operation.Min => FoldNumbers(call, walk, static (min, next) => min is { } so && !next.IsLess(so) ? so : next),
             Operation.Max => FoldNumbers(call, walk, static (max, next) => max is { } so && !so.IsLess(next) ? so : next),
             Operation.And => FoldBits(walk, static (bits, next) => bits & next),
@@ -78,6 +78,31 @@ internal static class ArrayAggregates
             }
         }
 
+        return Write(call, result);
+    }
+
+    /// <summary>Integers are added up on their own, which is much faster than adding decimals.</summary>
+    private static ArrayNumber? Sum(ElementWalk walk)
+    {
+        (Int128 integers, ArrayNumber others, bool hasNumbers) = (0, default, false);
+        while (walk.MoveNext())
+        {
+            ReadOnlySpan<byte> text = walk.Value;
+            if (RedisNumber.TryParseInt64(text, out long integer))
+            {
+                (integers, hasNumbers) = (integers + integer, true);
+            }
+            else if (ArrayNumber.TryParse(text, out ArrayNumber other))
+            {
+                (others, hasNumbers) = (others.Add(other), true);
+            }
+        }
+
+        return hasNumbers ? others.Add(new ArrayNumber((decimal)integers, 0)) : null;
+    }
+
+    private static Reply Write(in CommandCall call, ArrayNumber? result)
+    {
         if (result is null)
         {
             return Reply.Nil;
