@@ -83,9 +83,9 @@ internal sealed class RangeCompactor(Database db, CompactionControl control, int
             // Setting an option writes a file.
             if (change(_threads) is var threads && threads != _threads)
             {
-                if (RocksDbSettings.Subcompactions(threads.Automatic) is var subcompactions && subcompactions != RocksDbSettings.Subcompactions(_threads.Automatic))
+                if (threads.Automatic != _threads.Automatic)
                 {
-                    db.SetDatabaseOption("max_subcompactions", subcompactions);
+                    db.SetDatabaseOption("max_subcompactions", RocksDbSettings.Subcompactions(threads.Automatic));
                 }
 
                 _threads = threads;

@@ -103,11 +103,13 @@ internal sealed class CheckpointRounds(
 
     private bool IsReclaimDue => _reclaiming is null && journal.Room.IsReclaimDue;
 
-    private bool HoldsMuchMemory => data.Shards.Sum(static shard => shard.DirtyBlockBytes) > data.Memory.BytesMax / DirtyShare || HoldsMostlyDeletes;
+    private bool HoldsMuchMemory =>
+        data.Shards.Sum(static shard => shard.DirtyBlockBytes) > data.Memory.BytesMax / DirtyShare || HoldsMostlyDeletes;
 
     /// <summary>Deleted keys have to be three quarters of the dirty ones. With short TTLs, each round would otherwise store the new keys,
     /// whose expiry would start the next.</summary>
-    private bool HoldsMostlyDeletes => data.Shards.Sum(static shard => shard.Deleted) is > DeletedKeysMax and var deleted && deleted > data.DirtyKeys / 4 * 3;
+    private bool HoldsMostlyDeletes =>
+        data.Shards.Sum(static shard => shard.Deleted) is > DeletedKeysMax and var deleted && deleted > data.DirtyKeys / 4 * 3;
 
     private bool HasMuchToReplay => journal.End - _flushedTo > (long)SegmentsAheadMax * pace.SegmentBytes;
 
