@@ -142,7 +142,7 @@ public sealed class KeyTableTests : IAsyncDisposable
     public void Detach_HidesTheSliceAtOnce_AndFreesItLater()
     {
         Each(static i => $"SET {{t}}{i} v EX 100");
-        KeyEntry entry = Shard.Table.Entries[0];
+        KeyEntry entry = Shard.Find(Data.HashOf("{t}0"u8), "{t}0"u8)!;
         Shard.Detach(0, Partition);
         Assert.AreEqual((true, 0, 0, 0), (entry.IsDropped, Shard.ResidentKeys, Shard.ResidentBytes, Data.DirtyKeys));
         Assert.IsGreaterThan(0, Shard.Blocks.Bytes);

@@ -33,10 +33,8 @@ internal sealed class Collection(KeyTypeCatalog types, ElementTree? tree = null)
 
     private const int FilterRoomAtLeast = 256;
 
-    /// <summary>Elements ahead of the store from which on a checkpoint is worth its while: what is written at once lies in
-    /// memory twice more until the store has it.</summary>
-    private const int AheadMax = 300_000;
-
+    /// <summary>Bytes ahead of the store from which on a checkpoint is worthwhile: what is written at once lies in memory twice more
+    /// until the store has it. <see cref="DirtyRows"/> bounds the number of elements.</summary>
     private const int AheadBytesMax = 64 * 1024 * 1024;
 
     // Most collections are small and resident as a whole: they never need what is null here.
@@ -116,10 +114,9 @@ internal sealed class Collection(KeyTypeCatalog types, ElementTree? tree = null)
     /// <summary>Its part of its partition's <see cref="DirtyRows"/>.</summary>
     public int ReportedRows { get; private set; }
 
-    /// <summary>Whether so many elements came or went since the last checkpoint that the next should not wait for its time.
-    /// Those that only changed do not count: the longer it waits, the fewer of their changes are written.</summary>
-    public bool IsFarAhead => Math.Max(Tree.Count - _takenCount, RemovedCount) > AheadMax ||
-        (Tree.Bytes > AheadBytesMax && (Tree.Count - _takenCount) * AverageBytes > AheadBytesMax);
+    /// <summary>Whether so much was added since the last checkpoint that the next should not wait for its time.
+    /// Elements that only changed do not count: the longer it waits, the fewer of their changes are written.</summary>
+    public bool IsFarAhead => Tree.Bytes > AheadBytesMax && (Tree.Count - _takenCount) * AverageBytes > AheadBytesMax;
 
     /// <summary>About how many bytes all elements have, including those that only the store has.</summary>
     public long PayloadBytes => IsPaged ? Math.Max(0, _pagedBytes) : Tree.Bytes;

@@ -26,7 +26,7 @@ internal sealed class ElementRows
 
     private byte[] _array = [];
     private byte[]? _spare;
-    private KeyBlocks? _blocks;
+    private BlockSlabs? _blocks;
     private (uint Block, int Start, int Length) _region;
     private int _end = HeaderBytes;
     private int _used;
@@ -59,7 +59,7 @@ internal sealed class ElementRows
     }
 
     /// <summary>Works on the page in a block from now on.</summary>
-    public void Open(KeyBlocks blocks, uint block, int start, int length)
+    public void Open(BlockSlabs blocks, uint block, int start, int length)
     {
         (_blocks, _region) = (blocks, (block, start, length));
         Span<byte> page = Page;

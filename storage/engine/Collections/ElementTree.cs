@@ -117,7 +117,7 @@ internal sealed partial class ElementTree
     public void Open(BundleReader bundle) => (_view, Count) = (bundle, bundle.Count);
 
     /// <summary>Makes an empty tree work on the rows in a block.</summary>
-    public void Open(KeyBlocks blocks, uint block, int start, int length)
+    public void Open(BlockSlabs blocks, uint block, int start, int length)
     {
         Rows.Open(blocks, block, start, length);
         Count = Rows.Count;

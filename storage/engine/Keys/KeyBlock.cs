@@ -166,7 +166,7 @@ internal sealed class KeyBlock(KeyTypeCatalog types)
     /// <param name="blocks">Where it lies.</param>
     /// <param name="into">Has begun with that block.</param>
     /// <param name="isWritten">Whether the key may change. Otherwise a damaged bundle is found only by reading it.</param>
-    public void Read(ReadOnlySpan<byte> block, KeyBlocks blocks, BlockEntry into, bool isWritten)
+    public void Read(ReadOnlySpan<byte> block, BlockSlabs blocks, BlockEntry into, bool isWritten)
     {
         KeyEntry entry = into.Entry;
         entry.LastUsedSeconds = LastUsedIn(block);

@@ -77,7 +77,7 @@ internal sealed class KeyBlocks(KeyTypeCatalog types, long hashSeed)
     {
         Span<byte> bytes = At(block);
         KeyEntry entry = into.Begin(KeyBlock.NameIn(bytes), hash, block);
-        _form.Read(bytes, this, into, isWritten);
+        _form.Read(bytes, _blocks, into, isWritten);
         if (isWritten)
         {
             KeyBlock.ReadHistory(bytes, entry);

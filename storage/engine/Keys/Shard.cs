@@ -483,16 +483,18 @@ internal sealed class Shard
         _dirtyBlockBytes += entry.IsDirty ? cost : 0;
         CountBytes(entry.Index!, cost - entry.AccountedCost);
         Table.Replace(entry, block);
-        Release(entry);
+
+        // Rows that may not fit into a bundle can still become a row each in the store.
+        Release(entry, keepsDirtyRows: entry is { IsDirty: true, Elements.Tree: { IsPacked: true, Bytes: > Limits.BundleBytesMax / 2 } });
     }
 
-    private void Release(KeyEntry entry)
+    private void Release(KeyEntry entry, bool keepsDirtyRows = false)
     {
         Deadlines.Remove(entry);
         entry.Value = default;
         if (entry.Elements is { } elements)
         {
-            DirtyRows.Add(entry.Partition, -elements.ReportedRows);
+            DirtyRows.Add(entry.Partition, keepsDirtyRows ? 0 : -elements.ReportedRows);
             entry.Elements = null;
         }
     }

@@ -60,7 +60,11 @@ public sealed class DigestScrubTests
         Fill(runner, "bag", elements);
         ushort partition = PartitionOf("bag");
         ulong[] right = Digest(runner, partition);
-        Entry(runner, "bag").Elements!.DigestSum ^= 42;
+
+        // A block has no digest of its own, so the key must stay unpacked.
+        KeyEntry entry = Entry(runner, "bag");
+        entry.Pins++;
+        entry.Elements!.DigestSum ^= 42;
         await ScrubAsync(runner);
 
         // That of the collection, and that of the partition, which agreed with the records.
