@@ -121,11 +121,11 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
     {
         ref RecordState state = ref entry.Value;
         byte[]? room = state.Payload;
-        bool isOverwritten = Fits(state, payload, isBorrowed: entry.Loan is not null);
+        bool isOverwritten = Fits(state, payload, entry.IsBorrowed);
         if (!isOverwritten)
         {
             // Before anything changes: there may be no memory for it.
-            room = payload.Length < KeyBlock.CompactBytesMax && entry.Loan is { } loan ? loan.TakeRoom(payload.Length) : Allocate(payload.Length);
+            room = payload.Length < KeyBlock.CompactBytesMax && LoanOf(entry) is { } loan ? loan.TakeRoom(payload.Length) : Allocate(payload.Length);
         }
 
         ref UndoStep step = ref Remember(entry, UndoKind.Value);
@@ -238,7 +238,7 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
     {
         if (entry.Elements is not { } elements)
         {
-            elements = entry.EnsureElements(_types);
+            elements = ElementsOf(entry);
             at = elements.Tree.Find(suffix);
         }
 
@@ -298,7 +298,7 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
     /// <param name="state">What it is to be.</param>
     public void AddElement(KeyEntry entry, ReadOnlySpan<byte> suffix, in RecordState state)
     {
-        Collection elements = entry.EnsureElements(_types);
+        Collection elements = ElementsOf(entry);
         RememberElement(entry, suffix, default, wasKnown: true, state);
         elements.Add(suffix, state);
         Derive(entry, suffix, default, state);
@@ -307,7 +307,7 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
     /// <summary>Replaces a collection's time-to-live register.</summary>
     public void SetRegister(KeyEntry entry, in RecordState state)
     {
-        Collection elements = entry.EnsureElements(_types);
+        Collection elements = ElementsOf(entry);
         ReadOnlySpan<byte> suffix = [StorageKeys.RegisterTag];
         ref UndoStep step = ref Remember(entry, UndoKind.Register);
         step.State = elements.Register;
@@ -852,6 +852,11 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
 
     /// <summary>What a key contributes to the digest, the same on every node.</summary>
     public ulong DigestOf(KeyEntry entry) => _digests.Of(entry);
+
+    private BlockEntry? LoanOf(KeyEntry entry) => entry.IsBorrowed ? data.ShardOf(entry.Partition).Loans.Of(entry) : null;
+
+    /// <summary>A key's collection, which is created if it has none.</summary>
+    private Collection ElementsOf(KeyEntry entry) => entry.Elements ??= LoanOf(entry)?.TakeElements(isWritten: true) ?? new Collection(_types);
 
     private byte[] Allocate(int bytes) => bytes >= HeapRoom.AskFrom && _undo.Room is { } room
         ? room.Allocate(bytes)

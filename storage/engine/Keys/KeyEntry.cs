@@ -54,8 +54,8 @@ internal sealed class KeyEntry : KeyHandle
     /// <summary>Hash of the name that is the same on every node.</summary>
     public long DigestSeed => _digestSeed != 0 ? _digestSeed : _digestSeed = (long)XxHash3.HashToUInt64(NameSpan);
 
-    /// <summary>Set while a write has borrowed it; see <see cref="KeyLoans"/>.</summary>
-    public BlockEntry? Loan;
+    /// <summary>Whether a write has borrowed it; see <see cref="KeyLoans"/>.</summary>
+    public bool IsBorrowed;
 
     /// <summary>Where it was last seen in its index page.</summary>
     public byte SlotHint;
@@ -163,7 +163,7 @@ internal sealed class KeyEntry : KeyHandle
     public bool MayGo => !IsDirty && !IsHeld;
 
     /// <summary>Whether a call or a checkpoint refers to this object.</summary>
-    public bool IsHeld => IsFlushing || IsTouched || Loan is not null || Volatile.Read(ref Pins) != 0;
+    public bool IsHeld => IsFlushing || IsTouched || IsBorrowed || Volatile.Read(ref Pins) != 0;
 
     public bool HasContent => Value.IsVisible || (Elements is not null && Elements.HasContent);
 
@@ -226,9 +226,9 @@ internal sealed class KeyEntry : KeyHandle
 
         (_nameLength, _digestSeed, Hash, Partition, Role) = (nameLength, 0, hash, KeyHash.PartitionOf(hash), KeyRole.Client);
         Value = default;
-        (Index, Loan, Elements, StoredValues, Incoming, TypeConflicts) = (null, null, null, null, null, null);
+        (Index, Elements, StoredValues, Incoming, TypeConflicts) = (null, null, null, null, null);
         IsDirty = IsFlushing = IsTouched = IsUsed = IsUnwritten = HasLargeValueRow = IsQueuedForFold = false;
-        IsCounted = IsRetained = HasCountedDeadline = IsHollow = IsListed = IsDropped = false;
+        IsCounted = IsRetained = HasCountedDeadline = IsHollow = IsListed = IsDropped = IsBorrowed = false;
         (Position, SlotHint, FoldDelay, Pins, SweptFlush, LastUsedSeconds, AccountedCost, Version) = (0, 0, 0, 0, 0, 0, 0, 0);
         (AnnouncedThrough, StoredAttention, QueuedAttention) = (long.MinValue, Cell.NoDeadline, Cell.NoDeadline);
         (QueueSlot, WrittenThrough) = (-1, Stamp.Zero);
@@ -244,9 +244,6 @@ internal sealed class KeyEntry : KeyHandle
         lines.Add(_name, lines: 1);
         lines.Add((object?)Value.Payload ?? Elements, lines: 3);
     }
-
-    /// <summary>Its collection, which is created if it has none.</summary>
-    public Collection EnsureElements(KeyTypeCatalog types) => Elements ??= Loan?.TakeElements(isWritten: true) ?? new Collection(types);
 
     public bool IsExpired(long now) => Deadline <= now;
 

@@ -24,8 +24,20 @@ internal sealed class KeyLoans(Shard shard, KeyTypeCatalog types)
     /// <summary>The entry of <see cref="Next"/> is in the index now.</summary>
     public void Take(BlockEntry loan)
     {
-        (loan.Entry.Loan, loan.OpenedDeadline) = (loan, loan.Entry.Deadline);
+        (loan.Entry.IsBorrowed, loan.OpenedDeadline) = (true, loan.Entry.Deadline);
         _count++;
+    }
+
+    /// <summary>The loan of a borrowed entry.</summary>
+    public BlockEntry Of(KeyEntry entry)
+    {
+        int at = _count - 1;
+        while (_loans[at]!.Entry != entry)
+        {
+            at--;
+        }
+
+        return _loans[at]!;
     }
 
     /// <summary>Takes all entries back.</summary>

@@ -156,6 +156,7 @@ internal sealed class Shard
         Table.Replace(slot, entry);
         entry.AccountedCost = Blocks.CostOf(block);
         _dirtyBlockBytes -= entry.IsDirty ? entry.AccountedCost : 0;
+        DirtyRows.Add(entry.Partition, -StoreRowsOf(entry));
         if ((marks & SlotMarks.Flushing) != 0)
         {
             // That keeps it in memory until the store has it.
@@ -198,7 +199,7 @@ internal sealed class Shard
     public void Return(BlockEntry loan)
     {
         KeyEntry entry = loan.Entry;
-        entry.Loan = null;
+        entry.IsBorrowed = false;
         bool isReusable = entry is { IsReusable: true, IsQueuedForFold: false, IsListed: false, IsHeld: false };
         uint block = isReusable && KeyPacking.IsCheapToOpen(entry) ? TryWrite(entry, loan.Block) : 0;
         if (block != 0)
@@ -265,7 +266,7 @@ internal sealed class Shard
     /// <summary>Accounts for an entry, and queues it for expiry and packing. For a borrowed one that waits until it is returned.</summary>
     public void Track(KeyEntry entry)
     {
-        if (entry.Loan is null)
+        if (!entry.IsBorrowed)
         {
             Account(entry);
             QueueDeadline(entry);
@@ -483,18 +484,22 @@ internal sealed class Shard
         _dirtyBlockBytes += entry.IsDirty ? cost : 0;
         CountBytes(entry.Index!, cost - entry.AccountedCost);
         Table.Replace(entry, block);
-
-        // Rows that may not fit into a bundle can still become a row each in the store.
-        Release(entry, keepsDirtyRows: entry is { IsDirty: true, Elements.Tree: { IsPacked: true, Bytes: > Limits.BundleBytesMax / 2 } });
+        int rows = StoreRowsOf(entry);
+        Release(entry);
+        DirtyRows.Add(entry.Partition, rows);
     }
 
-    private void Release(KeyEntry entry, bool keepsDirtyRows = false)
+    /// <summary>The <see cref="DirtyRows"/> of a packed key. Rows that may not fit into a bundle can become a row each in the store.</summary>
+    private static int StoreRowsOf(KeyEntry entry) =>
+        entry is { IsDirty: true, Elements.Tree: { IsPacked: true, Bytes: > Limits.BundleBytesMax / 2 } tree } ? tree.Count : 0;
+
+    private void Release(KeyEntry entry)
     {
         Deadlines.Remove(entry);
         entry.Value = default;
         if (entry.Elements is { } elements)
         {
-            DirtyRows.Add(entry.Partition, keepsDirtyRows ? 0 : -elements.ReportedRows);
+            DirtyRows.Add(entry.Partition, -elements.ReportedRows);
             entry.Elements = null;
         }
     }
