@@ -167,7 +167,8 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
             _data, _context, locks, journal, _reader, _tombstones, _changes, watches, _waits.Memory, applyLock, gate, logger));
         var deletes = new DeleteSweep(_data, _context, locks, _reader, _tombstones, _changes, _waits.Memory, applyLock);
         var batches = new BatchServices(
-            _context, applyLock, cursors, overtaken, appliers, deletes, EntriesPerStep: options.RunsInline ? 1 : KeysAhead.Together)
+            _context, applyLock, cursors, overtaken, appliers, new ParallelRuns(_data, _context, journal, _changes, appliers), deletes,
+            EntriesPerStep: options.RunsInline ? 1 : KeysAhead.Together)
         {
             Memory = options is { BackgroundWork: true, RunsInline: false } ? _waits.Memory : null,
         };

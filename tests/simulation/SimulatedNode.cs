@@ -168,6 +168,7 @@ internal sealed class SimulatedNode : IDisposable
         var outbox = new Queue<Outgoing>();
         Keeper = new PartitionKeeper(_keyspace, _options.Ownership with { Keeps = Keeps ?? _options.Ownership.Keeps }, outbox);
         Reader = new LateReader();
+        ((StreamTarget)_keyspace.Streams).Runs.IsEager = _options.AppliesInRuns;
         _applier = new LateApplier(_keyspace, _options.DefersApplies ? _random.Next() : null) { StallsShards = _options.StallsShards };
         Replicator = new Replicator(_keyspace, Keeper, _options.Replication with { Fault = _options.ExchangeFault }, _random, outbox)
         {

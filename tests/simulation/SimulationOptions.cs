@@ -85,6 +85,9 @@ internal sealed record SimulationOptions
     /// <summary>See <see cref="LateApplier.StallsShards"/>; needs <see cref="DefersApplies"/>.</summary>
     public bool StallsShards { get; init; }
 
+    /// <summary>Peers' entries are applied shard by shard wherever they can be; see <see cref="ParallelRuns.IsEager"/>.</summary>
+    public bool AppliesInRuns { get; init; }
+
     /// <summary>Whether stores refuse all writes for a while, as on a full disk.</summary>
     public bool FailsCheckpoints { get; init; }
 
@@ -210,6 +213,7 @@ internal sealed record SimulationOptions
             PromotesCollections = seed % 10 == 7,
             DefersApplies = seed % 7 < 4,
             StallsShards = seed % 7 < 2,
+            AppliesInRuns = seed % 7 is 1 or 3,
             GuardsStore = StoreGuard.Covers(seed),
             Replication = Pace.VaryLoads(pace.Vary(options.Replication), seed),
             CheckpointMilliseconds = pace.Time(seed % 10 == 2 ? 200 : options.CheckpointMilliseconds),

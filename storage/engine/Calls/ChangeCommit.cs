@@ -24,6 +24,9 @@ internal sealed class ChangeCommit(KeyspaceData data, CausalContext context, Not
 
     public ConflictFinder Conflicts => conflicts;
 
+    /// <summary>Whether someone is told of peers' changes one by one, and so sees in which order they are concluded.</summary>
+    public bool ExposesOrder => Propagate is not null || _peers.ReportsWrites || notifications is { IncludesRemote: true, Enabled: not 0 };
+
     /// <summary>Sees each change before anything follows from it, while there are replicas.</summary>
     public Action<CallEffects, ChangeCause, EngineCall?>? Propagate { get; set; }
 

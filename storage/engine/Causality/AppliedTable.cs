@@ -21,7 +21,16 @@ namespace Marekvs.Storage.Engine;
 /// </summary>
 internal sealed class AppliedTable
 {
+    private const int CeilingSlots = 64;
+
+    /// <summary>The slots of <see cref="_ceilings"/> are a cache line apart.</summary>
+    private const int CeilingStride = 8;
+
     private readonly Lock _lock = new();
+
+    /// <summary>For the nodes that share a slot, a timestamp that no partition's vector exceeds. A new write is recognized by it
+    /// without the lock, for which the threads that apply writes would otherwise compete.</summary>
+    private readonly ulong[] _ceilings = new ulong[CeilingSlots * CeilingStride];
     private readonly VersionVector _base = new();
     private readonly VersionVector _streamed = new();
     private readonly Dictionary<Origin, StreamGap> _gaps = [];
@@ -196,6 +205,11 @@ internal sealed class AppliedTable
     /// <summary>Whether a dot is applied in a partition.</summary>
     public bool Covers(ushort partition, Dot dot)
     {
+        if (dot.Stamp.Value > Volatile.Read(ref CeilingOf(dot.Origin)))
+        {
+            return false;
+        }
+
         lock (_lock)
         {
             return dot.Stamp <= Of(partition, dot.Origin);
@@ -220,13 +234,8 @@ internal sealed class AppliedTable
         }
     }
 
-    public bool HasOwnVector(ushort partition)
-    {
-        lock (_lock)
-        {
-            return _ahead[partition] is not null || _gaps.Count > 0 || _detached.Contains(partition);
-        }
-    }
+    /// <summary>It needs no lock: a partition gets its own vector only while the <see cref="ApplyLock"/> is held exclusively.</summary>
+    public bool HasOwnVector(ushort partition) => _ahead.Contains(partition) || _gaps.Count > 0 || _detached.Contains(partition);
 
     /// <summary>Whether everything that the stream of an origin brings counts in a partition, and those of some others.
     /// </summary>
@@ -256,6 +265,7 @@ internal sealed class AppliedTable
     {
         lock (_lock)
         {
+            RaiseCeiling(origin, closed);
             _streamed.Raise(origin, closed);
             if (_gaps.TryGetValue(origin, out StreamGap gap))
             {
@@ -337,6 +347,7 @@ internal sealed class AppliedTable
             }
 
             VersionVector vector = VectorOf(partition);
+            RaiseCeiling(own.Origin, own.Stamp);
             vector.Raise(own.Origin, own.Stamp);
             _ahead.Remove(partition);
             _detached.Add(partition, vector);
@@ -446,6 +457,7 @@ internal sealed class AppliedTable
                     continue;
                 }
 
+                RaiseCeiling(origin, stamp);
                 if (isDetached)
                 {
                     _detached.Raise(partition, origin, stamp);
@@ -633,8 +645,13 @@ internal sealed class AppliedTable
         table._above = PartitionVectors.Read(ref reader, source);
         table._detached.Read(ref reader, source);
         table.NoteDetached();
+        Array.Fill(table._ceilings, table.Newest.Value);
         return table;
     }
+
+    private ref ulong CeilingOf(Origin origin) => ref _ceilings[origin.Node % CeilingSlots * CeilingStride];
+
+    private void RaiseCeiling(Origin origin, Stamp stamp) => Volatile.Write(ref CeilingOf(origin), Math.Max(CeilingOf(origin), stamp.Value));
 
     private bool Counts(ushort partition, Origin origin) => _detached.Contains(partition)
         ? _detached.IsContinuous(partition, origin)

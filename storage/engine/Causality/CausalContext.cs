@@ -144,7 +144,7 @@ internal sealed class CausalContext
     public bool IsApplied(ushort partition, Dot dot) =>
         partition == JournalEntry.EveryPartition
             ? dot.Origin == Origin || dot.Stamp <= Applied.BaseOf(dot.Origin)
-            : Applied.Covers(partition, dot) ||
+            : Applied.Covers(partition, dot) || IsJoinedInRun(partition, dot) ||
                 (dot.Origin == Origin && Presence.IsHere(partition) && Applied.IsContinuous(partition, Origin));
 
     /// <summary>Whether the applied vector will go on saying that a dot is applied, so that its removal need not be
@@ -376,6 +376,10 @@ internal sealed class CausalContext
             Applied.ForgetOwn(partition, new Dot(ClosedStamp(), Origin));
         }
     }
+
+    /// <summary>A <see cref="ParallelRun"/> raises the vector at its end. Its joins see it as it would be after each entry.</summary>
+    private bool IsJoinedInRun(ushort partition, Dot dot) => _data.ShardOf(partition) is var shard && dot.Stamp <= shard.JoinedInRun.Stamp &&
+        dot.Origin == shard.JoinedInRun.Origin && shard.Lock.IsHeldByCurrentThread && Applied.IsContinuous(partition, dot.Origin);
 
     /// <summary>Whether the applied vector says anything of a partition: one that is not held has its own or none.
     /// </summary>

@@ -39,6 +39,9 @@ internal sealed class Shard
     /// <summary>Lower bound of the stamp a running call may have taken, 0 for none.</summary>
     public ulong StampInFlight;
 
+    /// <summary>Up to where a <see cref="ParallelRun"/> has joined its origin's writes here. Valid only for the holder of the lock.</summary>
+    public Dot JoinedInRun;
+
     /// <summary>Changes when a checkpoint batch of this shard reached the store: what was read before may be old.
     /// </summary>
     public long StoreVersion;

@@ -63,11 +63,7 @@ internal sealed class EntryApplier(
         {
             ReplicatedEntry entry = ReplicatedEntry.Read(entries[length..]);
             length += entry.Length;
-            JournalEntry.RecordEnumerator records = entry.Records;
-            if (records.MoveNext())
-            {
-                keys.Add(records.Name);
-            }
+            keys.Add(entry.FirstKey);
         }
 
         keys.Fetch();
@@ -129,6 +125,30 @@ internal sealed class EntryApplier(
         return outcome;
     }
 
+    /// <summary>Whether an entry of a <see cref="RunPlan"/> is new, and can be joined without reading the store. Its shard is locked.</summary>
+    /// <exception cref="RecordFormatException">It does not decode.</exception>
+    public bool CanJoinAtOnce(in ReplicatedEntry entry, Stamp latest)
+    {
+        AppliesParts = false;
+        bool canJoin = entry.Stamp <= latest && entry.Closed <= latest && Check(entry, out Stamp newest) != 0 && newest <= entry.Stamp &&
+            !EntryBudget.IsExceededBy(data, entry) && HasMemoryFor(entry) && !DeclareNeeds(entry) && Preload.IsUnused &&
+            !context.Backpressure.Holds(new Dot(entry.Stamp, entry.Origin), entry.Records);
+        Preload.Release();
+        return canJoin;
+    }
+
+    /// <summary>Joins such an entry once it is journaled. Its shard has stayed locked, and nothing was unloaded.</summary>
+    /// <param name="entry">The entry.</param>
+    /// <param name="shard">Its shard.</param>
+    /// <param name="closed">What the vector will cover before the shard is unlocked.</param>
+    public void JoinInRun(in ReplicatedEntry entry, Shard shard, Stamp closed)
+    {
+        ulong mask = 1UL << shard.Index;
+        data.Packing.PackRecent(mask);
+        _joins.Effects.Streamed = entry.Stamp;
+        JoinJournaled(entry, mask, closed, mayEvict: false);
+    }
+
     private static ApplyOutcome OutcomeOf(GateVerdict verdict) => verdict == GateVerdict.Skip ? ApplyOutcome.Applied : ApplyOutcome.OutOfPlace;
 
     private ApplyOutcome? TryApply(in ReplicatedEntry entry, ulong mask, bool mayWait)
@@ -170,15 +190,25 @@ internal sealed class EntryApplier(
         }
 
         context.Relayable.Add(entry.Origin, entry.Stamp, journal);
-        if (journal.TryAppend(entry.Body, entry.Count, entry.Stamp, entry.Closed, entry.Origin, mayWait: mayWait) is < 0 and long failure)
+        if (entry.AppendTo(journal, mayWait) is < 0 and long failure)
         {
             return failure == JournalLog.WouldWait ? null : ApplyOutcome.NoRoom;
         }
 
+        JoinJournaled(entry, mask, entry.Closed, mayEvict: true);
+
+        // Before anybody can see what was joined and delete it: a delete says what it saw by the vector.
+        context.Applied.RaiseStream(entry.Origin, entry.Closed);
+        Preload.Release();
+        return ApplyOutcome.Applied;
+    }
+
+    private void JoinJournaled(in ReplicatedEntry entry, ulong mask, Stamp closed, bool mayEvict)
+    {
         try
         {
-            Join(entry);
-            changes.Conclude(_joins.Effects, ChangeCause.Peer, writer: entry.Origin.Node);
+            Join(entry, closed);
+            changes.Conclude(_joins.Effects, ChangeCause.Peer, writer: entry.Origin.Node, mayEvict: mayEvict);
         }
         catch (OutOfMemoryException e)
         {
@@ -193,11 +223,6 @@ internal sealed class EntryApplier(
         }
 
         waits.NoteJoined(mask);
-
-        // Before anybody can see what was joined and delete it: a delete says what it saw by the vector.
-        context.Applied.RaiseStream(entry.Origin, entry.Closed);
-        Preload.Release();
-        return ApplyOutcome.Applied;
     }
 
     /// <summary>A join cannot be undone, so a large entry waits at its sender until there is memory for it.</summary>
@@ -261,7 +286,7 @@ internal sealed class EntryApplier(
                 _ => RecordCheck.Delta(data.Types, context.Origins, records.Tag, records.Element, records.Delta),
             });
 
-            mask |= locks.Of(records.Name);
+            mask |= 1UL << data.ShardOf(records.Partition).Index;
             isNew |= !context.IsApplied(records.Partition, new Dot(entry.Stamp, entry.Origin));
         }
 
@@ -291,7 +316,8 @@ internal sealed class EntryApplier(
                 continue;
             }
 
-            KeyEntry? key = Preload.NeedKey(records.Partition, records.Name);
+            bool isCell = records.Tag is not (JournalEntry.ClearTag or RangeTombstone.Tag or PublishRecord.Tag);
+            KeyEntry? key = Preload.NeedKey(records.Partition, records.Name, unpacks: !isCell);
             if (records.Tag == PublishRecord.Tag)
             {
                 Preload.NeedKey(records.Partition, records.Element);
@@ -379,7 +405,7 @@ internal sealed class EntryApplier(
         : record.Tag == data.Types.Single?.Kind.Tag && !CellCodec.IsPatch(record.Delta) ? CellCodec.Read(record.Delta).Dots.Select(static dot => dot.Dot)
         : [];
 
-    private void Join(in ReplicatedEntry entry)
+    private void Join(in ReplicatedEntry entry, Stamp closed)
     {
         var dot = new Dot(entry.Stamp, entry.Origin);
         TransactionTracking.AddEntry(data, context, entry);
@@ -400,7 +426,7 @@ internal sealed class EntryApplier(
                     changes.Conclude(_joins.Effects, ChangeCause.Peer, writer: entry.Origin.Node, mayEvict: false);
                 }
 
-                _joins.Mention(records, dot, isOpen: entry.Stamp > entry.Closed);
+                _joins.Mention(records, dot, isOpen: entry.Stamp > closed);
                 KeyEntry key = data.Resident.GetOrAdd(records.Partition, records.Name);
                 if (records.Tag == PublishRecord.Tag)
                 {

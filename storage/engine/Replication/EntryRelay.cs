@@ -97,6 +97,6 @@ internal sealed class EntryRelay(CausalContext context, JournalLog journal, Batc
     {
         public bool IsNext(Origin origin, JournalRange range) => relay.Version == version;
 
-        public void NoteEntry() => Interlocked.Increment(ref relay._appliedEntries);
+        public void NoteEntries(int count) => Interlocked.Add(ref relay._appliedEntries, count);
     }
 }

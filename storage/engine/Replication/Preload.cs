@@ -24,6 +24,9 @@ internal sealed class Preload(KeyspaceData data, ColdReader reader)
     public bool IsComplete => _keys.Count + _elements.Count + _ranges.Count + _values.Count == 0 &&
         (_deletes.Count == 0 || _deletes.GetAt(_deletes.Count - 1).Value.IsRead);
 
+    /// <summary>Whether nothing is missing, and nothing had to be pinned.</summary>
+    public bool IsUnused => IsComplete && _supplies is null;
+
     /// <summary>How often <see cref="Load"/> was called for this operation.</summary>
     public int Loads { get; private set; }
 
@@ -41,11 +44,20 @@ internal sealed class Preload(KeyspaceData data, ColdReader reader)
 
     private CallSupplies Supplies => _supplies ??= new CallSupplies();
 
+    /// <param name="partition">The key's partition.</param>
+    /// <param name="name">The key.</param>
+    /// <param name="unpacks">False if a packed key, which is small and wholly in memory, may count as absent.</param>
     /// <returns>The key, or null if it is absent or has to be loaded.</returns>
-    public KeyEntry? NeedKey(ushort partition, ReadOnlySpan<byte> name)
+    public KeyEntry? NeedKey(ushort partition, ReadOnlySpan<byte> name, bool unpacks = true)
     {
         (Shard shard, ulong hash) = (data.ShardOf(partition), data.HashOf(partition, name));
-        KeyEntry? entry = shard.Find(hash, name);
+        KeySlot slot = shard.Table.Locate(hash, name);
+        if (slot.Block != 0 && !unpacks && data.Unswept.IsEmpty)
+        {
+            return null;
+        }
+
+        KeyEntry? entry = slot.Block != 0 ? shard.Unpack(hash, slot) : shard.Table.EntryAt(slot);
         bool isMissing = entry is null ? shard.MayHaveCold(hash, name) : data.Unswept.IsStale(entry);
         if (isMissing && !IsLastMissing(name) && Replaced?.Contains(hash) != true)
         {
@@ -223,6 +235,11 @@ internal sealed class Preload(KeyspaceData data, ColdReader reader)
     /// <summary>Unpins everything, and is ready for the next operation.</summary>
     public void Release()
     {
+        if (Loads == 0 && IsUnused)
+        {
+            return;
+        }
+
         foreach (StoredRange range in _loaded)
         {
             reader.Ranges.Remove(range);

@@ -43,6 +43,12 @@ internal readonly ref struct ReplicatedEntry
 
     public JournalEntry.RecordEnumerator Records => new(Body, (uint)Count);
 
+    /// <summary>The key of the first record; empty if there is none.</summary>
+    public ReadOnlySpan<byte> FirstKey => Records is var records && records.MoveNext() ? records.Name : default;
+
+    /// <inheritdoc cref="JournalLog.TryAppend" path="/returns"/>
+    public long AppendTo(JournalLog journal, bool mayWait) => journal.TryAppend(Body, Count, Stamp, Closed, Origin, mayWait: mayWait);
+
     /// <summary>Writes what an entry of the journal says of some partitions, and of all; nothing when that is nothing.
     /// It stays one unit. An entry without records says something of all: what is closed.</summary>
     public static void Write(RecordWriter writer, ReadOnlySpan<byte> entry, PartitionSet wanted)

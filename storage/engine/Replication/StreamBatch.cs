@@ -3,16 +3,21 @@ using Marekvs.Abstractions.Crdt;
 
 namespace Marekvs.Storage.Engine;
 
-/// <summary>One batch of a stream or relay, applied entry by entry. It may move to another thread between two steps.</summary>
+/// <summary>One batch of a stream or relay, applied entry by entry or in <see cref="ParallelRuns"/>. It may move to another thread
+/// between two steps.</summary>
 internal sealed class StreamBatch(BatchServices services, IEntrySource source, Origin origin, JournalRange range, ReadOnlyMemory<byte> entries)
     : IPendingBatch
 {
     private readonly CausalContext _context = services.Context;
+    private readonly long _receivedBefore = source.ReceivedBytes;
     private EntryApplier? _applier;
     private EntryParts? _parts;
     private ApplyOutcome? _outcome;
     private int _offset;
     private int _prefetched;
+
+    // The entries up to this offset were planned for a run or have ended one, and are applied one by one.
+    private int _planned = -1;
 
     /// <summary>Begins with the entry or part that is applied next.</summary>
     private ReadOnlyMemory<byte> Next => _parts?.Current ?? entries[_offset..];
@@ -87,6 +92,11 @@ internal sealed class StreamBatch(BatchServices services, IEntrySource source, O
             _outcome = !source.IsNext(origin, range) ? ApplyOutcome.OutOfPlace : range.Closed > latest ? ApplyOutcome.TooEarly : null;
             for (int i = 0; i < services.EntriesPerStep && _outcome is null && _offset < entries.Length; i++)
             {
+                if (mayWait && TryApplyRun(latest))
+                {
+                    break;
+                }
+
                 if (!TryApplyNext(latest, mayWait))
                 {
                     return false;
@@ -104,6 +114,26 @@ internal sealed class StreamBatch(BatchServices services, IEntrySource source, O
         {
             services.Lock.ExitShared();
         }
+    }
+
+    private bool TryApplyRun(Stamp latest)
+    {
+        if (_offset <= _planned || _parts is not null || !services.Runs.AreWanted(source.ReceivedBytes - _receivedBefore - _offset))
+        {
+            return false;
+        }
+
+        (int count, int bytes, int plannedBytes) = services.Runs.Apply(origin, entries[_offset..], latest);
+        _planned = _offset + plannedBytes;
+        if (count > 0)
+        {
+            // What was loaded for the first of them must not count for the next entry.
+            _applier?.Preload.Release();
+            _prefetched = _offset += bytes;
+            source.NoteEntries(count);
+        }
+
+        return count > 0;
     }
 
     private bool TryApplyNext(Stamp latest, bool mayWait)
@@ -144,7 +174,7 @@ internal sealed class StreamBatch(BatchServices services, IEntrySource source, O
 
         if (outcome == ApplyOutcome.Applied && !isSkipped)
         {
-            source.NoteEntry();
+            source.NoteEntries(1);
         }
 
         _offset += _parts is null ? entry.Length : ReplicatedEntry.Read(rest).Length;
@@ -172,11 +202,12 @@ internal sealed class StreamBatch(BatchServices services, IEntrySource source, O
 /// <param name="Cursors">The positions of completed batches.</param>
 /// <param name="Overtaken">Is notified of entries that repair had already brought.</param>
 /// <param name="Appliers">One for each batch in progress.</param>
+/// <param name="Runs">Applies many entries at once.</param>
 /// <param name="Deletes">Prepares large deletes.</param>
 /// <param name="EntriesPerStep">The number of entries that an exclusive holder of the lock may have to wait for.</param>
 internal sealed record BatchServices(
-    CausalContext Context, ApplyLock Lock, StreamCursors Cursors, OvertakenStreams Overtaken, Pool<EntryApplier> Appliers, DeleteSweep Deletes,
-    int EntriesPerStep)
+    CausalContext Context, ApplyLock Lock, StreamCursors Cursors, OvertakenStreams Overtaken, Pool<EntryApplier> Appliers, ParallelRuns Runs,
+    DeleteSweep Deletes, int EntriesPerStep)
 {
     /// <summary>Null where no checkpoint can run while a batch waits.</summary>
     public MemoryWaits? Memory { get; init; }
@@ -185,11 +216,14 @@ internal sealed record BatchServices(
 /// <summary>The stream or relay that a batch belongs to.</summary>
 internal interface IEntrySource
 {
+    /// <summary>A running total of the batches' lengths, each added after its batch was created; 0 where only one waits at a time.</summary>
+    long ReceivedBytes => 0;
+
     /// <summary>Whether a batch may be applied now. The <see cref="ApplyLock"/> is shared.</summary>
     bool IsNext(Origin origin, JournalRange range);
 
-    /// <summary>Called after each entry that was not skipped.</summary>
-    void NoteEntry()
+    /// <summary>Called after entries that were not skipped.</summary>
+    void NoteEntries(int count)
     {
     }
 
@@ -212,6 +246,12 @@ internal sealed class IncomingStream(JournalCursor start) : IEntrySource
 
     /// <summary>Set with the <see cref="ApplyLock"/> held exclusively; unfinished batches stop.</summary>
     public bool IsClosed { get; set; }
+
+    public long ReceivedBytes
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    }
 
     public bool IsNext(Origin origin, JournalRange range) => !IsClosed && start.Journal != Guid.Empty &&
         start.Incarnation == origin.Incarnation && range.From == _position && range.To >= range.From;

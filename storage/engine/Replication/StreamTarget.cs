@@ -11,6 +11,8 @@ internal sealed class StreamTarget(CausalContext context, JournalLog journal, Pu
     private readonly Dictionary<ushort, PartitionSet> _brought = [];
     private readonly ConcurrentDictionary<ushort, IncomingStream> _streams = [];
 
+    public ParallelRuns Runs => services.Runs;
+
     public JournalCursor CursorOf(ushort node) => services.Cursors.Of(node);
 
     public JournalCursor KeptCursorOf(ushort node) => services.Cursors.DurableOf(node);
@@ -76,7 +78,9 @@ internal sealed class StreamTarget(CausalContext context, JournalLog journal, Pu
     public IPendingBatch Receive(Origin origin, JournalRange range, ReadOnlyMemory<byte> entries)
     {
         IncomingStream stream = _streams.GetOrAdd(origin.Node, static (node, cursors) => new IncomingStream(cursors.Of(node)), services.Cursors);
-        return new StreamBatch(services, stream, origin, range, entries);
+        var batch = new StreamBatch(services, stream, origin, range, entries);
+        stream.ReceivedBytes += entries.Length;
+        return batch;
     }
 
     public void ReportSkipped() => services.Overtaken.ReportSkipped();

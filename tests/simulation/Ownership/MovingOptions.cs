@@ -53,6 +53,7 @@ internal static class MovingOptions
             PromotesCollections = seed % 10 == 7,
             DefersApplies = seed % 7 < 4,
             StallsShards = seed % 7 < 2,
+            AppliesInRuns = seed % 7 is 1 or 3,
             GuardsStore = StoreGuard.Covers(seed),
             ScrubRecords = seed % 8 == 1 ? options.ScrubRecords : 0,
             CheckpointMilliseconds = pace.Time(seed % 10 == 2 ? 300 : 5000),
