@@ -37,6 +37,7 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
     private readonly Queue<JoinedMessage> _unsaid = new();
     private readonly List<RootRow> _rows = [];
     private PartitionSet _here = PartitionSet.None;
+    private PartitionSet? _settled;
     private Task? _listing;
     private KeysMessage? _listed;
     private uint _round;
@@ -172,7 +173,11 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
         _rows.Clear();
         _asked.Clear();
         int closer = 0;
-        foreach (ushort partition in _here.Union(wereHere).Members)
+
+        // Most rounds find nothing to ask. The first one with these partitions has forgotten all about the others.
+        (PartitionSet? wereSettled, _settled) = (_settled, shared.Settled);
+        bool isSettled = !isAll && !Additions.IsRunning && _settled?.Equals(wereSettled) == true && _here.Equals(wereHere);
+        foreach (ushort partition in (isSettled ? _candidates.Select(_settled!, _agreed) : _here.Union(wereHere)).Members)
         {
             bool isGivenUp = shared.IsGivenUp(partition);
             if (!isGivenUp)
@@ -506,24 +511,16 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
         }
 
         _progressAt = now;
-        if (!IsStill(buckets.Partition) || (_addsOnly ? !Additions.IsPending(buckets.Partition) : TryPostpone(buckets)))
+        byte[] differing = FindDiffering(buckets);
+        if (!IsStill(buckets.Partition) || (_addsOnly ? !Additions.IsPending(buckets.Partition) : TryPostpone(buckets, differing)))
         {
             _closer--;
             CloseRound(now);
             return;
         }
 
+        // All partitions are locked, so nothing has changed since the digest was read.
         IPartitionWatch watch = _partitions.Watch(buckets.Partition, buckets.Applied);
-        replica.ReadDigest(buckets.Partition, _sums);
-        byte[] differing = new byte[Limits.DigestBuckets / 8];
-        for (int i = 0; i < _sums.Length; i++)
-        {
-            // An empty bucket has no additions.
-            if (_sums[i] != buckets.Sums[i] && !(_addsOnly && buckets.Sums[i] == 0))
-            {
-                differing[i / 8] |= (byte)(1 << (i % 8));
-            }
-        }
 
         // A peer that gives the partition up waits for an answer, even if it finds nothing to tell. So does one
         // that holds it by now and still offers what it wrote at copies.
@@ -545,9 +542,27 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
         _unlisted.Enqueue(open.Keys);
     }
 
+    /// <returns>A bit for each bucket.</returns>
+    private byte[] FindDiffering(BucketsMessage buckets)
+    {
+        replica.ReadDigest(buckets.Partition, _sums);
+        byte[] differing = new byte[Limits.DigestBuckets / 8];
+        for (int i = 0; i < _sums.Length; i++)
+        {
+            // An empty bucket has no additions.
+            if (_sums[i] != buckets.Sums[i] && !(_addsOnly && buckets.Sums[i] == 0))
+            {
+                differing[i / 8] |= (byte)(1 << (i % 8));
+            }
+        }
+
+        return differing;
+    }
+
     /// <summary>Leaves a partition to a later round if the difference may end by itself.</summary>
-    private bool TryPostpone(BucketsMessage buckets) => (!buckets.HasUncoveredWrites && TryLeaveToStreams(buckets.Partition, buckets.Applied)) ||
-        (IsRoutine(buckets) && _candidates.IsChanging(buckets.Partition, buckets.Sums));
+    private bool TryPostpone(BucketsMessage buckets, byte[] differing) =>
+        (!buckets.HasUncoveredWrites && TryLeaveToStreams(buckets.Partition, buckets.Applied)) ||
+        (IsRoutine(buckets) && _candidates.IsChanging(buckets.Partition, buckets.Sums, differing));
 
     /// <summary>Whether nobody waits for the repair of a partition, and nothing shows that the streams will fail to deliver.</summary>
     private bool IsRoutine(BucketsMessage buckets) => _isRoutine && _yieldsToStreams && !_wantedVectors && !buckets.HasUncoveredWrites &&
@@ -649,7 +664,7 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
             _isUnderWay = false;
             _slowness = Math.Min(_slowness, 2 * (now - _begunAt));
             _settledAt = now + (options.CompareMilliseconds / 2);
-            bool isUrgent = _asked.All.Any(partition => shared.IsUrgent(partition) || shared.IsRequested(partition));
+            bool isUrgent = shared.Settled is null && _asked.All.Any(partition => shared.IsUrgent(partition) || shared.IsRequested(partition));
             _beginAt = now + (Additions.HasProgressed && _addsOnly ? 0
                 : (isUrgent || _wantedVectors) && _closerFrom > 0 && Joined > _joinedBefore ? 0
                 : isUrgent || _addsOnly ? UrgentMilliseconds

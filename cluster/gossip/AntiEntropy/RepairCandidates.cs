@@ -16,12 +16,15 @@ internal sealed class RepairCandidates(IPartitionStore partitions, ReplicationOp
     /// <summary>So many rounds a hand-over has to end by vectors alone, as nearly all do.</summary>
     private const int HandOverRounds = 5;
 
+    /// <summary>A turn lasts so many rounds, to tell writes in flight from differences that stay.</summary>
+    private const int TurnRounds = 2;
+
     private readonly Dictionary<ushort, (long Since, long LookAt)> _givenUp = [];
     private readonly long _stillMilliseconds = options.CompareMilliseconds / 4;
     private readonly Dictionary<ushort, (long Version, long Since)> _found = [];
-    private readonly Dictionary<ushort, (long Version, ulong OfPeer)> _inspected = [];
+    private readonly Dictionary<ushort, (long Version, ulong OfPeer, byte[]? Differing)> _inspected = [];
     private readonly long[] _seen = new long[Limits.Partitions];
-    private readonly bool[] _isStill = new bool[Limits.Partitions];
+    private PartitionSet _changed = PartitionSet.None;
     private int _turn;
     private bool _isBehind;
     private bool _isFlooded;
@@ -49,15 +52,15 @@ internal sealed class RepairCandidates(IPartitionStore partitions, ReplicationOp
         _inspected.Remove(partition);
     }
 
-    /// <summary>Notes the peer's bucket sums of a partition that differs.</summary>
+    /// <summary>Notes the peer's bucket sums of a partition that differs, and the buckets in which it does, as bits.</summary>
     /// <returns>Whether either side has changed since the last time, so that the difference may still end by itself: the peer may lag, or be
-    /// sweeping a trim. Always false when it is the partition's turn.</returns>
-    public bool IsChanging(ushort partition, ReadOnlySpan<ulong> sumsOfPeer)
+    /// sweeping a trim. In the partition's turn that is so only if each differing bucket was equal the last time.</returns>
+    public bool IsChanging(ushort partition, ReadOnlySpan<ulong> sumsOfPeer, byte[] differing)
     {
-        (long, ulong) current = (partitions.VersionOf(partition), XxHash3.HashToUInt64(MemoryMarshal.AsBytes(sumsOfPeer)));
-        bool hasChanged = _inspected.GetValueOrDefault(partition) != current;
-        _inspected[partition] = current;
-        return hasChanged && !HasTurn(partition);
+        (long version, ulong ofPeer, byte[]? before) = _inspected.GetValueOrDefault(partition);
+        (long Version, ulong OfPeer) current = (partitions.VersionOf(partition), XxHash3.HashToUInt64(MemoryMarshal.AsBytes(sumsOfPeer)));
+        _inspected[partition] = (current.Version, current.OfPeer, differing);
+        return current != (version, ofPeer) && (!HasTurn(partition) || (differing.ContainsAnyExcept((byte)0) && !Overlap(differing, before ?? [])));
     }
 
     /// <summary>The next partitions have their turn.</summary>
@@ -69,21 +72,27 @@ internal sealed class RepairCandidates(IPartitionStore partitions, ReplicationOp
         _isFlooded = isFlooded;
         _isBehind = isBehind;
         _turn = (_turn + options.RestlessPartitions) % Limits.Partitions;
-        int changed = 0;
-        foreach (ushort partition in here.Members)
+        _changed = here.Filter(partition => _seen[partition] != (_seen[partition] = partitions.VersionOf(partition)));
+        _isBusy = _changed.Count > options.CloserPartitions;
+    }
+
+    /// <summary>The partitions that this round may ask about, of those that are compared only for a change or a suspicion.</summary>
+    /// <param name="settled">Those partitions.</param>
+    /// <param name="agreed">By partition, the version that last equalled the peer's.</param>
+    public PartitionSet Select(PartitionSet settled, long[] agreed)
+    {
+        List<ushort> suspects = [.. _found.Keys];
+        for (int i = 0; _isBusy && i < Math.Min(TurnRounds * options.RestlessPartitions, Limits.Partitions); i++)
         {
-            long version = partitions.VersionOf(partition);
-            _isStill[partition] = version == _seen[partition];
-            _seen[partition] = version;
-            changed += _isStill[partition] ? 0 : 1;
+            suspects.Add((ushort)((_turn + i) % Limits.Partitions));
         }
 
-        _isBusy = changed > options.CloserPartitions;
+        return PartitionSet.Of(suspects).Intersect(settled).Union(settled.Filter(partition => _seen[partition] != agreed[partition]));
     }
 
     /// <summary>Whether it makes sense in this round to compare a partition that has changed.</summary>
     public bool IsWorthAsking(ushort partition) =>
-        _isBehind || (!_isFlooded && (!_isBusy || _isStill[partition] || HasTurn(partition)));
+        _isBehind || (!_isFlooded && (!_isBusy || !_changed.Contains(partition) || HasTurn(partition)));
 
     /// <summary>Whether a partition is to be looked at closer in this round, if it differs.</summary>
     public bool IsWorthALook(ushort partition, long now)
@@ -124,6 +133,17 @@ internal sealed class RepairCandidates(IPartitionStore partitions, ReplicationOp
     /// <summary>The peer does not give a partition up, or no longer.</summary>
     public void EndHandOver(ushort partition) => _givenUp.Remove(partition);
 
+    private static bool Overlap(ReadOnlySpan<byte> bits, ReadOnlySpan<byte> others)
+    {
+        int common = 0;
+        for (int i = 0; i < others.Length; i++)
+        {
+            common |= bits[i] & others[i];
+        }
+
+        return common != 0;
+    }
+
     private bool HasTurn(ushort partition) =>
-        (partition - _turn + Limits.Partitions) % Limits.Partitions < options.RestlessPartitions;
+        (partition - _turn + Limits.Partitions) % Limits.Partitions < TurnRounds * options.RestlessPartitions;
 }

@@ -9,24 +9,25 @@ internal static class OwnershipFigures
     /// <summary>Copies as this node knows of them: its own, and those of peers it is connected with.</summary>
     public static CopyCount Count(PartitionKeeper keeper, ClusterView view)
     {
-        int least = int.MaxValue;
-        int under = 0;
-        for (ushort partition = 0; partition < Limits.Partitions; partition++)
+        // By a number of copies, the partitions that have at least so many.
+        PartitionSet[] reaching = [PartitionSet.All, .. Enumerable.Repeat(PartitionSet.None, view.Replicas)];
+        foreach (PartitionSet held in keeper.HeldInRegion)
         {
-            int copies = keeper.CopiesOf(partition);
-            least = Math.Min(least, copies);
-            under += copies < view.Replicas ? 1 : 0;
+            for (int copies = view.Replicas; copies > 0; copies--)
+            {
+                reaching[copies] = reaching[copies].Union(reaching[copies - 1].Intersect(held));
+            }
         }
 
-        return new CopyCount(Math.Min(least, view.Replicas), under);
+        return new CopyCount(Array.FindLastIndex(reaching, static partitions => partitions.IsAll), Limits.Partitions - reaching[^1].Count);
     }
 
-    public static IEnumerable<ClusterFigure> Read(PartitionKeeper keeper, ClusterView view, double stalenessSeconds)
+    public static int CountOwned(ClusterView view) => view.Owners.Width == 0 ? 0 : PartitionSet.Where(p => view.Owners.Owns(p, view.Self.Origin.Node)).Count;
+
+    public static IEnumerable<ClusterFigure> Read(PartitionKeeper keeper, int owned, double stalenessSeconds)
     {
-        ushort self = view.Self.Origin.Node;
-        int owned = view.Owners.Width == 0 ? 0 : PartitionSet.Where(p => view.Owners.Owns(p, self)).Count;
         Holding holding = keeper.Holding;
-        int missing = keeper.IsPartial ? keeper.Wanted.Members.Count(p => !holding.Held.Contains(p)) : 0;
+        int missing = keeper.IsPartial ? keeper.Wanted.Except(holding.Held).Count : 0;
         yield return new("partitions_owned", "Partitions that this node owns.", owned);
         yield return new("partitions_held", "Partitions with a complete replica on this node.", holding.Held.Count);
         yield return new("partitions_kept",

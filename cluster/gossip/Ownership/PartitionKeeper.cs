@@ -125,7 +125,7 @@ internal sealed class PartitionKeeper : IPeerProtocol
     }
 
     /// <summary>Partitions that were dropped, and whose keys have not all gone yet.</summary>
-    public int Dropping => IsPartial ? _options.Partitions.Members.Count(_holdings.IsDropping) : 0;
+    public int Dropping => IsPartial ? _options.Partitions.Except(_holdings.Held).Filter(_holdings.IsDropping).Count : 0;
 
     /// <summary>Whether what this node lacks comes by a bulk load: meanwhile none of it is held or given up.</summary>
     public bool IsLoading { get; set; }
@@ -166,6 +166,9 @@ internal sealed class PartitionKeeper : IPeerProtocol
 
     /// <summary>What is known of the peers.</summary>
     public IReadOnlyCollection<PeerHoldings> Peers => _peers.All;
+
+    /// <summary>The complete replicas of each reachable member of this region, this node included.</summary>
+    public IEnumerable<PartitionSet> HeldInRegion => _peers.Regional.Select(static peer => peer.Held).Append(_holdings.Held);
 
     /// <summary>See <see cref="IKeyLeases.AppliedElsewhere"/>; a new vector after every change.</summary>
     public VersionVector AppliedElsewhere { get; private set; } = new();
@@ -286,7 +289,7 @@ internal sealed class PartitionKeeper : IPeerProtocol
 
         // What this node holds by now may still be on its way to the others who do.
         VersionVector past = _outgoing.OwnPast();
-        foreach (ushort partition in _options.Partitions.Members)
+        foreach (ushort partition in (HasDelivered ? _options.Partitions.Except(held) : _options.Partitions).Members)
         {
             bool isAwaited = _outgoing.HasPendingHints(partition);
             CopyWrites written = isAwaited || !held.Contains(partition) ? _replica.Copies.WrittenIn(partition) : default;

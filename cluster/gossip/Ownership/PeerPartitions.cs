@@ -26,6 +26,13 @@ internal sealed class PeerPartitions(
     /// <summary>See <see cref="PeerHoldings.IsAwaited"/>.</summary>
     public bool IsAwaited => peer.IsAwaited;
 
+    /// <summary>The partitions that both nodes hold. Null while any may need a comparison although it has not changed: it is incoming,
+    /// given up, urgent, requested or hollow.</summary>
+    public PartitionSet? Settled => incoming.Partitions.Count == 0 && !keeper.IsCatchingUp && !NeedsVectors && !peer.IsRepairRequested &&
+        peer.Holding?.Kept.Equals(peer.Held) == true && holdings.Held.IsWithin(keeper.Holding.Whole)
+            ? holdings.Held.Intersect(peer.Held)
+            : null;
+
     private bool NeedsVectors => keeper.IsLevelling || peer.RepairOwed is not null;
 
     /// <summary>The peer is about to be asked.</summary>

@@ -18,6 +18,9 @@ internal sealed class SyncRequests
     /// <summary>The last one that the peer has answered.</summary>
     public ulong Answered { get; private set; }
 
+    /// <summary>Whether the peer waits for a sync that has begun.</summary>
+    public bool IsSyncing => _underWay.Number != _done;
+
     /// <returns>The number of the request.</returns>
     public ulong Ask() => ++Asked;
 
@@ -27,12 +30,12 @@ internal sealed class SyncRequests
     /// <returns>The last one that is done.</returns>
     public ulong Serve(IReplica replica)
     {
-        if (_underWay.Number == _done && _heard != _done)
+        if (!IsSyncing && _heard != _done)
         {
             _underWay = (_heard, replica.Journal.End.Position);
         }
 
-        if (_underWay.Number != _done && replica.TrySync(_underWay.Position))
+        if (IsSyncing && replica.TrySync(_underWay.Position))
         {
             _done = _underWay.Number;
         }

@@ -69,10 +69,10 @@ internal sealed class Replicator(
 
     public RegionLinks Regions => field ??= new RegionLinks(replica, options, RoundTrips);
 
-    public IEnumerable<PeerSession> Sessions => _ordered;
+    public IReadOnlyList<PeerSession> Sessions => _ordered;
 
-    /// <summary>Whether a peer is to be told as soon as what it sent is on disk.</summary>
-    public bool AwaitsDisk => _ordered.Any(session => session is { IsConnected: true, Receiver.AwaitsDisk: true });
+    /// <summary>Whether a peer waits to be told that what it sent is on disk.</summary>
+    public bool AwaitsDisk => Array.Exists(_ordered, session => session.IsConnected && (session.Receiver.AwaitsDisk || keeper.SyncsWith(session.Node).IsSyncing));
 
     /// <summary>Whether this node may go: every connected successor has what it has to tell, and no owner of that is out of reach.
     /// </summary>

@@ -21,6 +21,7 @@ internal sealed class StreamReceiver(ushort node, IReplica replica, WantedPartit
     private long _acknowledgedAt;
     private bool _owesAcknowledgement;
     private bool _isAwaited;
+    private long _awaitedThrough;
 
     // Where the stream was when the store fell behind.
     private long _heldAt = long.MaxValue;
@@ -60,8 +61,8 @@ internal sealed class StreamReceiver(ushort node, IReplica replica, WantedPartit
         }
     }
 
-    /// <summary>Whether what was taken in is on its way to the disk.</summary>
-    public bool AwaitsDisk => _takenInUntil >= 0;
+    /// <summary>Whether entries for which the peer has requested an acknowledgement are on their way to the disk.</summary>
+    public bool AwaitsDisk => _takenInUntil >= 0 && _synced < _awaitedThrough;
 
     /// <summary>Whether the stream has a beginning on this connection.</summary>
     public bool HasBegun => _begun != 0;
@@ -71,7 +72,7 @@ internal sealed class StreamReceiver(ushort node, IReplica replica, WantedPartit
     {
         (_askAt, _begun, _acknowledged) = (now, 0, -1);
         _patience = options.RetryMilliseconds;
-        (_synced, _takenInUntil, _kept) = (0, -1, 0);
+        (_synced, _takenInUntil, _kept, _awaitedThrough) = (0, -1, 0, 0);
     }
 
     /// <summary>A long message is under way.</summary>
@@ -126,7 +127,7 @@ internal sealed class StreamReceiver(ushort node, IReplica replica, WantedPartit
         {
             Obstacle = null;
             _patience = options.RetryMilliseconds;
-            _isAwaited |= isAwaited;
+            (_isAwaited, _awaitedThrough) = isAwaited ? (true, range.To) : (_isAwaited, _awaitedThrough);
             _owesAcknowledgement |= isAwaited || range.To != _acknowledged || now - _acknowledgedAt >= 2 * options.IdleBeatMilliseconds;
             _askAt = now + Math.Max(10 * options.BeatMilliseconds, options.IdleBeatMilliseconds * 3 / 2);
             return;

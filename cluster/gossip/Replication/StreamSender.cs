@@ -219,7 +219,9 @@ internal sealed class StreamSender(IReplica replica, ReplicationOptions options)
         _message.Clear();
         BatchMessage.Write(_message, _origin, _version, new JournalRange(_sent, _read, _closed), _isAwaited, entries: []);
         HeapRoom.OfProcess.Pace(_entries.Length);
-        byte[] batch = [.. _message.Written, .. _entries.Written];
+        byte[] batch = GC.AllocateUninitializedArray<byte>(_message.Length + _entries.Length);
+        _message.Written.CopyTo(batch);
+        _entries.Written.CopyTo(batch.AsSpan(_message.Length));
         _isAwaited = false;
         long until = now + (_entries.Length / BytesPerMillisecond);
         _underWay = until > _underWay.Until ? (_sent, until) : _underWay;

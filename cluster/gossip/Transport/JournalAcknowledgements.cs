@@ -39,14 +39,22 @@ internal sealed class JournalAcknowledgements(Func<ClusterView?> view, Action wa
     public bool TakeAwaited() => Interlocked.Exchange(ref _isAwaited, 0) != 0;
 
     /// <summary>Looks at the streams again; on their thread.</summary>
-    public void Look(IEnumerable<PeerSession> sessions)
+    public void Look(IReadOnlyList<PeerSession> sessions)
     {
-        Acknowledgement[] now = [.. sessions.Where(s => s.IsConnected && s.Sender.IsStreaming)
-            .Select(s => new Acknowledgement(
-                s.Node, Math.Min(s.Sender.Acknowledged, s.Sender.Complete), Math.Min(s.Sender.Synced, s.Sender.Complete)))];
-        if (!now.AsSpan().SequenceEqual(_acknowledgements))
+        Span<Acknowledgement> now = stackalloc Acknowledgement[sessions.Count];
+        int count = 0;
+        for (int i = 0; i < sessions.Count; i++)
         {
-            Volatile.Write(ref _acknowledgements, now);
+            if (sessions[i] is { IsConnected: true, Sender: { IsStreaming: true } sender } session)
+            {
+                now[count++] = new Acknowledgement(
+                    session.Node, Math.Min(sender.Acknowledged, sender.Complete), Math.Min(sender.Synced, sender.Complete));
+            }
+        }
+
+        if (!now[..count].SequenceEqual(_acknowledgements))
+        {
+            Volatile.Write(ref _acknowledgements, now[..count].ToArray());
             Interlocked.Exchange(ref _growth, null)?.SetResult();
         }
     }

@@ -77,6 +77,7 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
     private bool _isDispensable;
     private volatile bool _isHandedOver;
     private long _figuresAt;
+    private int _owned;
     private int _membersInStep;
     private long _progressAt = ProgressEvery;
     private long _busyAt;
@@ -402,9 +403,9 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
     /// <summary>Lets the thread look around at once, from any thread.</summary>
     private void Wake()
     {
-        if (Interlocked.Exchange(ref _isWoken, 1) == 0)
+        if (Interlocked.Exchange(ref _isWoken, 1) == 0 && !_end.IsCancellationRequested)
         {
-            Add(new MeshEvent(0, MeshEventKind.Wake, []));
+            _arrival.Set();
         }
     }
 
@@ -439,6 +440,12 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
                     TakeAll(happened);
                 }
 
+                // This turn also serves the wake-ups that those events have caused, as a forwarded command does when it ends.
+                if (Interlocked.Exchange(ref _isWoken, 0) != 0)
+                {
+                    _busyAt = Now;
+                }
+
                 _ordered.Advance(Now);
                 while (_postponed.TryTake(out happened))
                 {
@@ -460,12 +467,13 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
     /// be most of what this node does.</summary>
     private bool TryAwait(out MeshEvent happened)
     {
-        if (_inbox.TryDequeue(out happened))
+        // The signal of an event that the last turn has handled would start an empty one.
+        _arrival.Reset();
+        if (_inbox.IsEmpty && Volatile.Read(ref _isWoken) == 0 && _repairs.IsEmpty && !_ordered.HasDeliverable && !_end.IsCancellationRequested)
         {
-            return true;
+            _arrival.WaitOne(Patience());
         }
 
-        _arrival.WaitOne(_repairs.IsEmpty && !_ordered.HasDeliverable ? Patience() : 0);
         return _inbox.TryDequeue(out happened);
     }
 
@@ -537,10 +545,6 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
     {
         switch (happened.Kind)
         {
-            case MeshEventKind.Wake:
-                Volatile.Write(ref _isWoken, 0);
-                _busyAt = Now;
-                break;
             case MeshEventKind.Up:
                 // What was said for the link before must not take this one: the peer may be another process by now.
                 Send(Now);
@@ -579,7 +583,7 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
         {
             // Figures of partitions tell of this view, and are there before the node serves.
             _figuresAt = now;
-            _view = members.View;
+            (_view, _owned) = (members.View, OwnershipFigures.CountOwned(members.View));
             _budget.Peers = _view.Members.Count(static member => member is { IsSelf: false, State: not MemberState.Left });
             _conversations.Follow(_view, now);
             foreach (ushort node in _view.Removed)
@@ -773,7 +777,7 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
             .. _reads.ReadFigures(),
             .. _publication.Figures,
             .. _replicator.Regions.ReadFigures(),
-            .. _view is null ? [] : OwnershipFigures.Read(_keeper, _view, WorstStaleness()),
+            .. _view is null ? [] : OwnershipFigures.Read(_keeper, _owned, WorstStaleness()),
             .. _routed.Figures,
         ];
         figures.AddRange(_clocks.Skews.Select(skew => new ClusterFigure(
@@ -816,7 +820,6 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
         Down,
         Message,
         Part,
-        Wake,
     }
 
     private readonly record struct MeshEvent(ushort Node, MeshEventKind Kind, byte[] Message, MeshLink? Link = null);

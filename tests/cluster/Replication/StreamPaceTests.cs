@@ -247,7 +247,18 @@ public sealed class StreamPaceTests : IAsyncDisposable
             turns += suspects.IsWorthALook(partition, _now) ? 1 : 0;
         }
 
-        Assert.AreEqual(1, turns);
+        Assert.AreEqual(2, turns, "a turn has two rounds");
+    }
+
+    [TestMethod]
+    public void Suspects_InTheirTurn_AreListedOnlyIfABucketDiffersTwice()
+    {
+        var suspects = new RepairCandidates(_writer.Replica.Partitions, Options with { RestlessPartitions = Abstractions.Limits.Partitions });
+
+        Assert.IsTrue(suspects.IsChanging(partition: 7, sumsOfPeer: [1], differing: [0, 0b001]));
+        Assert.IsTrue(suspects.IsChanging(partition: 7, sumsOfPeer: [2], differing: [0, 0b010]), "other writes are in flight");
+        Assert.IsFalse(suspects.IsChanging(partition: 7, sumsOfPeer: [3], differing: [0, 0b110]));
+        Assert.IsFalse(suspects.IsChanging(partition: 7, sumsOfPeer: [4], differing: [0, 0]), "only its vector or tombstones differ");
     }
 
     [TestMethod]

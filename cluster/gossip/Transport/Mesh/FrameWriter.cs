@@ -7,10 +7,12 @@ namespace Marekvs.Cluster.Gossip.Transport.Mesh;
 /// <summary>Packs messages into frames.</summary>
 internal sealed class FrameWriter
 {
+    /// <summary>Shorter frames are sent as they are.</summary>
+    public const int CompressedBytesMin = 1024;
+
     /// <summary>Frames worth one call to the system.</summary>
     private const int FullBytes = 64 * 1024;
 
-    private const int CompressedBytesMin = 1024;
     private const int LengthBytes = 4;
 
     /// <summary>The fastest level: links inside a cluster are fast, processors are shared with clients.</summary>

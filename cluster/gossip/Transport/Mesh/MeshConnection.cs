@@ -94,7 +94,12 @@ internal sealed class MeshConnection : IDisposable
     /// <summary>Queues messages, for one write to the socket as far as they fit.</summary>
     public void SendTogether(byte[][] messages)
     {
-        long weight = messages.Sum(message => (long)PeerBudget.WeightOf(message));
+        long weight = 0;
+        foreach (byte[] message in messages)
+        {
+            weight += PeerBudget.WeightOf(message);
+        }
+
         if (Interlocked.Add(ref _queuedBytes, weight) > QueuedBytesMax || !_queue.Writer.TryWrite(messages))
         {
             Close();
@@ -223,7 +228,7 @@ internal sealed class MeshConnection : IDisposable
         {
             while (await _queue.Reader.WaitToReadAsync(_end.Token))
             {
-                if (_compressesAlways && !_compresses)
+                if (_compressesAlways && !_compresses && QueuedBytes >= FrameWriter.CompressedBytesMin)
                 {
                     // Leaves the thread of the sender.
                     await Task.Yield();
