@@ -234,7 +234,7 @@ internal sealed class AppliedTable
         }
     }
 
-    /// <summary>It needs no lock: a partition gets its own vector only while the <see cref="ApplyLock"/> is held exclusively.</summary>
+    /// <remarks>It needs no lock: a partition gets its own vector only while the <see cref="ApplyLock"/> is held exclusively.</remarks>
     public bool HasOwnVector(ushort partition) => _ahead.Contains(partition) || _gaps.Count > 0 || _detached.Contains(partition);
 
     /// <summary>Whether everything that the stream of an origin brings counts in a partition, and those of some others.
