@@ -14,5 +14,5 @@ internal readonly ref struct RecordAddress(ushort partition, ReadOnlySpan<byte> 
 
     public ReadOnlySpan<byte> Element { get; } = element;
 
-    public static RecordAddress Of(KeyEntry entry, RecordKind kind, ReadOnlySpan<byte> element) => new(entry.Partition, entry.Name, kind, element);
+    public static RecordAddress Of(KeyEntry entry, RecordKind kind, ReadOnlySpan<byte> element) => new(entry.Partition, entry.NameSpan, kind, element);
 }

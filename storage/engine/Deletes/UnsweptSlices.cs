@@ -46,7 +46,7 @@ internal sealed class UnsweptSlices(PartitionTable partitions, JobWorker worker)
     /// <exception cref="Abstractions.Storage.StorageException">The store failed.</exception>
     public KeyEntry Sweep(KeyEntry entry)
     {
-        if (Contains(StoredName.SpaceOf(entry.Name), entry.Partition))
+        if (Contains(entry.Space, entry.Partition))
         {
             SweepKey(entry);
         }
@@ -56,7 +56,7 @@ internal sealed class UnsweptSlices(PartitionTable partitions, JobWorker worker)
 
     /// <summary>A key that the running change has touched was swept before, or is new.</summary>
     public bool IsStale(KeyEntry entry) => !IsEmpty && entry is { IsTouched: false, IsBlank: false, IsDropped: false } &&
-        entry.SweptFlush < partitions.Find(StoredName.SpaceOf(entry.Name), entry.Partition)?.AwaitedFlush;
+        entry.SweptFlush < partitions.Find(entry.Space, entry.Partition)?.AwaitedFlush;
 
     /// <summary>The same for a key in any form; its shard is locked.</summary>
     public bool IsStale(Shard shard, ulong hash, ReadOnlySpan<byte> name) =>

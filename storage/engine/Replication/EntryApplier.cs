@@ -144,7 +144,7 @@ internal sealed class EntryApplier(
     public void JoinInRun(in ReplicatedEntry entry, Shard shard, Stamp closed)
     {
         ulong mask = 1UL << shard.Index;
-        data.Packing.PackRecent(mask);
+        using Lending loans = data.Packing.BeginWrite(mask);
         _joins.Effects.Streamed = entry.Stamp;
         JoinJournaled(entry, mask, closed, mayEvict: false);
     }
@@ -160,7 +160,6 @@ internal sealed class EntryApplier(
             return null;
         }
 
-        data.Packing.PackRecent(mask);
         bool mayScan = DeclareNeeds(entry);
         if (!Preload.IsComplete || (mayScan && !mayWait))
         {
@@ -195,6 +194,8 @@ internal sealed class EntryApplier(
             return failure == JournalLog.WouldWait ? null : ApplyOutcome.NoRoom;
         }
 
+        // Flushes, publications and scans keep entries of their own.
+        using Lending loans = data.Packing.BeginWrite(mayScan ? 0 : mask);
         JoinJournaled(entry, mask, entry.Closed, mayEvict: true);
 
         // Before anybody can see what was joined and delete it: a delete says what it saw by the vector.

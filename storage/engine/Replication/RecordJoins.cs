@@ -367,8 +367,8 @@ internal sealed class RecordJoins(
 
     /// <summary>Adds the stored resets that a delta has to meet. A snapshot is joined without locks, and does without them.</summary>
     private RecordState WithResets(KeyEntry entry, ReadOnlySpan<byte> suffix, in RecordState old, ReadOnlySpan<byte> delta) =>
-        snapshotDigests is null && data.StoredTombstones.MayAffect(entry.Partition, entry.Name, delta)
-            ? data.StoredTombstones.WithResets(old, entry.Partition, entry.Name, suffix, CellCodec.Read(delta))
+        snapshotDigests is null && data.StoredTombstones.MayAffect(entry.Partition, entry.NameSpan, delta)
+            ? data.StoredTombstones.WithResets(old, entry.Partition, entry.NameSpan, suffix, CellCodec.Read(delta))
             : old;
 
     /// <summary>Whether a delta is the commonest of all: a plain value that takes the place of nothing, or of the plain one
@@ -419,7 +419,7 @@ internal sealed class RecordJoins(
         }
 
         var peer = PeerChange.Of(_writer, brought);
-        Clears.Filter(partition, entry.Name, brought, isValue: kind is not null && ReferenceEquals(kind, data.Types.Single?.Kind));
+        Clears.Filter(partition, entry.NameSpan, brought, isValue: kind is not null && ReferenceEquals(kind, data.Types.Single?.Kind));
         Cell cell = old.ToCell();
         if (peer.Update.IsUpdate)
         {

@@ -38,6 +38,34 @@ public sealed class ConcurrentApplyTests
     }
 
     [TestMethod]
+    public async Task PlainWrites_ToSmallKeys_AllocateNothingEach()
+    {
+        const int Writes = 2000;
+        await using var sites = new Sites(2);
+        sites.PullAll();
+        long allocated = 0;
+        for (int round = 0; round < 2; round++)
+        {
+            for (int i = 0; i < Writes; i++)
+            {
+                sites.A.Run($"SET key{i} {round}");
+            }
+
+            using IPendingBatch batch = Sites.NextBatch(sites.B, sites.A, bytesMax: 200 * 1024);
+            allocated = -GC.GetAllocatedBytesForCurrentThread();
+            while (!batch.ApplySome())
+            {
+            }
+
+            allocated += GC.GetAllocatedBytesForCurrentThread();
+            Assert.AreEqual(ApplyOutcome.Applied, batch.Complete());
+        }
+
+        Assert.IsLessThan(Writes, allocated);
+        sites.AssertSame();
+    }
+
+    [TestMethod]
     public async Task StalledJournal_BlocksNothingThatTheProtocolThreadCalls()
     {
         await using var sites = new Sites(2);

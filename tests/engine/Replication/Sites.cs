@@ -77,11 +77,11 @@ internal sealed class Sites : IAsyncDisposable
     }
 
     /// <summary>The next entries of a stream that has begun, to be applied step by step.</summary>
-    public static IPendingBatch NextBatch(KeyspaceRunner target, KeyspaceRunner writer)
+    public static IPendingBatch NextBatch(KeyspaceRunner target, KeyspaceRunner writer, int bytesMax = 4096)
     {
         var entries = new RecordWriter();
         Origin origin = writer.Keyspace.Origin;
-        JournalRange range = writer.Keyspace.Journal.Read(target.Keyspace.Streams.CursorOf(origin.Node).Position, 4096, PartitionSet.All, entries);
+        JournalRange range = writer.Keyspace.Journal.Read(target.Keyspace.Streams.CursorOf(origin.Node).Position, bytesMax, PartitionSet.All, entries);
         return target.Keyspace.Streams.Receive(origin, range, entries.WrittenMemory);
     }
 
