@@ -5,7 +5,6 @@ using Marekvs.Abstractions;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Hosting;
-using Marekvs.Abstractions.Records;
 using Marekvs.Abstractions.Storage;
 
 namespace Marekvs.Storage.Engine;
