@@ -61,7 +61,9 @@ internal sealed class ReadyInput
     {
         for (step = null; ; stage = Stage.Read)
         {
+#pragma warning disable CA2012 // Its result is taken once, when it has completed.
             if (stage == Stage.Read && !(_read = _loop.ReadAsync().ConfigureAwait(false).GetAwaiter()).IsCompleted)
+#pragma warning restore CA2012
             {
                 _read.UnsafeOnCompleted(_onRead);
                 return false;
