@@ -277,7 +277,8 @@ internal sealed class Collection(KeyTypeCatalog types, ElementTree? tree = null)
             Tree = empty;
         }
 
-        (_residentRanges, _pins, _removed, _runs, _stored, _hand, Writing, Hidden, DamagedBundle, Restamp) = (null, null, null, null, null, null, null, null, null, null);
+        (_residentRanges, _pins, _removed, _runs, _stored, _hand) = (null, null, null, null, null, null);
+        (Writing, Hidden, DamagedBundle, Restamp) = (null, null, null, null);
         (_takenCount, _dirtyRows, _pagedBytes, _digestSum, ReadCost, StoredBytes, Generation, TrimVersion) = (0, 0, 0, 0, 0, 0, 0, 0);
         (Scans, ObjectId, ReportedRows, PurgeDue, DigestSeed, NextDeadline) = (0, 0, 0, 0, 0, Cell.NoDeadline);
         IsPaged = IsPurgePending = IsBundled = HasCounters = MayHide = false;

@@ -245,7 +245,8 @@ internal sealed partial class ElementTree
 
         // Built aside, since there may be no memory for it.
         var leaves = new LeafRow();
-        var tree = new ElementTree { _leaves = leaves, _root = new ElementLeaf(leaves, Rows.RoomyLength * Math.Min(Count, ElementNode.Fanout) / Math.Max(Count, 1)) };
+        int room = Rows.RoomyLength * Math.Min(Count, ElementNode.Fanout) / Math.Max(Count, 1);
+        var tree = new ElementTree { _leaves = leaves, _root = new ElementLeaf(leaves, room) };
         byte[] payload = Count == 0 ? [] : new byte[PackedElements.ElementBytesMax];
         for (Position at = First(); at.IsValid; at = at.Next())
         {

@@ -36,8 +36,8 @@ internal sealed class KeyPacking(KeyspaceData data)
     public bool IsEager { get; set; }
 
     /// <summary>Whether a write can open and update its block without decoding or encoding much.</summary>
-    public static bool IsCheapToOpen(KeyEntry entry) =>
-        entry.Value.Cell is null && entry.Elements is null or { Tree: { IsPacked: true } or { IsView: true }, Register.Cell: null, PendingCut: null, Hidden: null };
+    public static bool IsCheapToOpen(KeyEntry entry) => entry.Value.Cell is null &&
+        entry.Elements is null or { Tree: { IsPacked: true } or { IsView: true }, Register.Cell: null, PendingCut: null, Hidden: null };
 
     /// <summary>Begins a write in locked shards: packs their recent entries, and lends entries until the result is disposed. The caller
     /// holds no entry that is not pinned.</summary>
