@@ -217,7 +217,9 @@ internal sealed class ElementRows
 
         Span<byte> page = Page;
         int needed = PackedElements.SizeAtMost(suffix, state) + sizeof(ushort);
-        if (_end + needed + (Count * sizeof(ushort)) > page.Length)
+
+        // The size of a block is rounded up, so it may offer more than the largest page.
+        if (_end + needed + (Count * sizeof(ushort)) > Math.Min(page.Length, BytesMax))
         {
             // The headroom keeps a page that is nearly full from being copied at each change.
             if (Length + needed > BytesMax - (BytesMax / 16))
