@@ -1,3 +1,4 @@
+using Marekvs.Abstractions;
 using Marekvs.Abstractions.Crdt;
 
 namespace Marekvs.Storage.Engine;
@@ -27,7 +28,9 @@ internal sealed class RunPlan(KeyspaceData data)
             for (int offset = 0; Count < EntriesMax && offset < entries.Length; Count++)
             {
                 ReplicatedEntry entry = ReplicatedEntry.Read(entries[offset..]);
-                if (entry.Origin != origin || ShardOf(entry) is not { } shard)
+
+                // A stream can pause for a checkpoint only between runs.
+                if (entry.Origin != origin || offset + entry.Length > Limits.BatchBytes || ShardOf(entry) is not { } shard)
                 {
                     return;
                 }
