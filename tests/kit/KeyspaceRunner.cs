@@ -84,6 +84,9 @@ public sealed class KeyspaceRunner : IAsyncDisposable
     /// <summary>Another client.</summary>
     public KeyspaceConnection Connect() => new(++_connections, Keyspace, Modules);
 
+    /// <summary>The number of the lock shard that has a partition.</summary>
+    public int ShardOf(ushort partition) => Keyspace.Data.ShardOf(partition).Index;
+
     /// <summary>Runs a command line as RESP2.</summary>
     /// <param name="line">See <see cref="CommandLine"/>.</param>
     /// <returns>The exact reply; bytes are the characters U+0000 to U+00FF.</returns>

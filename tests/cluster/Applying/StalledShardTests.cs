@@ -145,7 +145,7 @@ public sealed class StalledShardTests : IAsyncDisposable
         while (true)
         {
             string key = $"key{_keys++}";
-            if (PartitionOf(key) % ThreadedNode.Shards == shard && owner.Replica.Holdings.IsHeld(PartitionOf(key)))
+            if (_stalled.Runner.ShardOf(PartitionOf(key)) == shard && owner.Replica.Holdings.IsHeld(PartitionOf(key)))
             {
                 return key;
             }
