@@ -17,7 +17,7 @@ internal sealed record ReplicationOptions
     public long PaceMilliseconds { get; init; } = 1;
 
     /// <summary>Time from one acknowledgement to the next, unless the writer waits for it or much has come.</summary>
-    public long AcknowledgeMilliseconds { get; init; } = 100;
+    public long AcknowledgeMilliseconds { get; init; } = 10;
 
     /// <summary>Journal bytes a peer may be behind before its stream waits for it.</summary>
     public long WindowBytes { get => field > 0 ? field : Budget.StreamWindowBytes; init; }

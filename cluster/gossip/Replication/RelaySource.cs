@@ -124,7 +124,7 @@ internal sealed class RelaySource(PeerSession peer, Origin origin, IReplica repl
         }
         else if (batch.End == RelayEnd.Journal)
         {
-            (_request, IsLagging, CurrentAt, DueAt) = (null, false, batch.Clock, now + (options.AcknowledgeMilliseconds / 10));
+            (_request, IsLagging, CurrentAt, DueAt) = (null, false, batch.Clock, now + options.AcknowledgeMilliseconds);
         }
     }
 

@@ -126,7 +126,7 @@ public sealed class StreamPaceTests : IAsyncDisposable
         Exchange($"SET a {new string('x', (int)Options.WindowBytes)}", isHeard: false);
         _writer.Site.Run("SET a 1");
         Assert.AreNotEqual(0, _sender.Lag);
-        for (long end = _now + (2 * Options.BeatMilliseconds) + Options.AcknowledgeMilliseconds; _now < end; _now++)
+        for (long end = _now + (2 * Options.BeatMilliseconds); _now < end; _now++)
         {
             Exchange("PING");
         }
