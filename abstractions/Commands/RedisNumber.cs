@@ -79,8 +79,9 @@ public static class RedisNumber
     /// <returns>False when it is none.</returns>
     public static bool TryParseDouble(ReadOnlySpan<byte> text, out double value)
     {
-        // Most scores are counts and times.
-        if (TryParseInt64(text, out long whole))
+        // Most scores are counts and times. A zero may have a sign.
+        if (Utf8Parser.TryParse(text, out long whole, out int length) && length == text.Length && length <= DoubleBytesMax &&
+            (whole != 0 || length == 1))
         {
             value = whole;
             return true;

@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using System.Runtime.InteropServices;
 
 namespace Marekvs.Abstractions.Crdt;
@@ -78,9 +79,10 @@ public static class CellCodec
     {
         ArgumentNullException.ThrowIfNull(writer);
         bool hasInserted = Differs(inserted, dot.Stamp);
-        writer.WriteByte((byte)((deadline == Cell.NoDeadline ? 0 : DeadlinesFlag) | (hasInserted ? InsertedFlag : 0)));
-        writer.WriteUInt64(dot.Stamp.Value);
-        writer.WriteUInt32(dot.Origin.Value);
+        Span<byte> head = writer.Reserve(1 + sizeof(ulong) + sizeof(uint));
+        head[0] = (byte)((deadline == Cell.NoDeadline ? 0 : DeadlinesFlag) | (hasInserted ? InsertedFlag : 0));
+        BinaryPrimitives.WriteUInt64LittleEndian(head[1..], dot.Stamp.Value);
+        BinaryPrimitives.WriteUInt32LittleEndian(head[(1 + sizeof(ulong))..], dot.Origin.Value);
         if (deadline != Cell.NoDeadline)
         {
             writer.WriteInt64(deadline);

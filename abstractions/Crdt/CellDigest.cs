@@ -1,3 +1,6 @@
+using System.Buffers.Binary;
+using System.Runtime.CompilerServices;
+
 namespace Marekvs.Abstractions.Crdt;
 
 /// <summary>What the digests of anti-entropy cover of a <see cref="Cell"/>.</summary>
@@ -15,6 +18,7 @@ public static class CellDigest
     /// tombstone, so that replicas which forgot tombstones at different moments compare equal.</summary>
     /// <param name="cell">The state.</param>
     /// <param name="writer">Where to.</param>
+    [MethodImpl(MethodImplOptions.NoInlining)]
     public static void WriteDigestInput(this Cell cell, RecordWriter writer)
     {
         ArgumentNullException.ThrowIfNull(cell);
@@ -72,9 +76,10 @@ public static class CellDigest
     public static void WriteDotDigest(RecordWriter writer, Dot dot)
     {
         ArgumentNullException.ThrowIfNull(writer);
-        writer.WriteByte((byte)'v');
-        writer.WriteUInt32(dot.Origin.Value);
-        writer.WriteUInt64(dot.Stamp.Value);
+        Span<byte> bytes = writer.Reserve(1 + sizeof(uint) + sizeof(ulong));
+        bytes[0] = (byte)'v';
+        BinaryPrimitives.WriteUInt32LittleEndian(bytes[1..], dot.Origin.Value);
+        BinaryPrimitives.WriteUInt64LittleEndian(bytes[(1 + sizeof(uint))..], dot.Stamp.Value);
     }
 
     /// <summary>The part of <see cref="WriteDigestInput"/> that one counter slot contributes.</summary>

@@ -145,23 +145,13 @@ public readonly struct CounterSum : IEquatable<CounterSum>
     {
         ArgumentNullException.ThrowIfNull(writer);
         writer.WriteByte(_tag);
-        switch (_tag)
+        if (IsInteger)
         {
-            case IntegerTag:
-                writer.WriteVarint((UInt128)((IntegerValue << 1) ^ (IntegerValue >> 127)));
-                break;
-            case DecimalTag:
-                Span<int> bits = [0, 0, 0, 0];
-                decimal.GetBits(DecimalValue, bits);
-                foreach (int part in bits)
-                {
-                    writer.WriteUInt32((uint)part);
-                }
-
-                break;
-            default:
-                BinaryPrimitives.WriteDoubleLittleEndian(writer.Reserve(8), DoubleValue);
-                break;
+            writer.WriteVarint((UInt128)((IntegerValue << 1) ^ (IntegerValue >> 127)));
+        }
+        else
+        {
+            WriteFraction(writer);
         }
     }
 
@@ -224,4 +214,21 @@ public readonly struct CounterSum : IEquatable<CounterSum>
         DecimalTag => DecimalValue.ToString(System.Globalization.CultureInfo.InvariantCulture),
         _ => DoubleValue.ToString("R", System.Globalization.CultureInfo.InvariantCulture),
     };
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private void WriteFraction(RecordWriter writer)
+    {
+        if (!IsDecimal)
+        {
+            BinaryPrimitives.WriteDoubleLittleEndian(writer.Reserve(8), DoubleValue);
+            return;
+        }
+
+        Span<int> bits = [0, 0, 0, 0];
+        decimal.GetBits(DecimalValue, bits);
+        foreach (int part in bits)
+        {
+            writer.WriteUInt32((uint)part);
+        }
+    }
 }

@@ -23,6 +23,12 @@ public readonly record struct Origin(uint Value) : IComparable<Origin>
     /// <summary>The incarnation of that node.</summary>
     public ushort Incarnation => (ushort)Value;
 
+    /// <inheritdoc cref="Stamp.Equals(Stamp)"/>
+    public bool Equals(Origin other) => Value == other.Value;
+
+    /// <inheritdoc/>
+    public override int GetHashCode() => Value.GetHashCode();
+
     /// <inheritdoc/>
     public int CompareTo(Origin other) => Value.CompareTo(other.Value);
 
@@ -47,6 +53,12 @@ public readonly record struct Origin(uint Value) : IComparable<Origin>
 /// <param name="Origin">The origin that wrote.</param>
 public readonly record struct Dot(Stamp Stamp, Origin Origin) : IComparable<Dot>
 {
+    /// <inheritdoc cref="Stamp.Equals(Stamp)"/>
+    public bool Equals(Dot other) => Stamp.Value == other.Stamp.Value && Origin.Value == other.Origin.Value;
+
+    /// <inheritdoc/>
+    public override int GetHashCode() => (31 * Stamp.GetHashCode()) + Origin.GetHashCode();
+
     /// <summary>Orders by stamp, then origin: the arbitration between writes that did not see each other.</summary>
     public int CompareTo(Dot other) =>
         Stamp == other.Stamp ? Origin.CompareTo(other.Origin) : Stamp.CompareTo(other.Stamp);

@@ -57,14 +57,13 @@ public sealed class RecordWriter
     }
 
     /// <summary>Starts over; a buffer that one huge record blew up is given back.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public void Clear()
     {
         Length = 0;
         if (_buffer.Length > _kept)
         {
-            Room?.NoteGarbage();
-            (_released ??= new(_buffer)).SetTarget(_buffer);
-            _buffer = new byte[_restartCapacity];
+            Release();
         }
     }
 
@@ -91,14 +90,15 @@ public sealed class RecordWriter
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public Span<byte> Reserve(int count)
     {
-        if (_buffer.Length - Length < count)
+        // The condition is that of AsSpan, so the JIT checks it once.
+        (byte[] buffer, int at) = (_buffer, Length);
+        if ((ulong)(uint)at + (uint)count > (uint)buffer.Length)
         {
-            Grow(count);
+            return ReserveBeyond(count);
         }
 
-        Span<byte> span = _buffer.AsSpan(Length, count);
-        Length += count;
-        return span;
+        Length = at + count;
+        return buffer.AsSpan(at, count);
     }
 
     /// <summary>The span at a position, to patch what was reserved.</summary>
@@ -128,36 +128,26 @@ public sealed class RecordWriter
 
     /// <summary>Writes an unsigned LEB128 integer.</summary>
     /// <param name="value">The integer.</param>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public void WriteVarint(UInt128 value)
     {
-        for (; value > ulong.MaxValue; value >>= 7)
+        if (value > ulong.MaxValue)
         {
-            WriteByte((byte)((byte)value | 0x80));
+            WriteWideVarint(value);
         }
-
-        ulong rest = (ulong)value;
-        Span<byte> bytes = Reserve((BitOperations.Log2(rest) / 7) + 1);
-        for (int i = 0; i < bytes.Length - 1; i++, rest >>= 7)
+        else if ((ulong)value > 0x7F)
         {
-            bytes[i] = (byte)(rest | 0x80);
+            WriteLongVarint((ulong)value);
         }
-
-        bytes[^1] = (byte)rest;
+        else
+        {
+            WriteByte((byte)value);
+        }
     }
 
     /// <summary>Writes a length, the common small varint.</summary>
     /// <param name="value">The length, not negative.</param>
-    public void WriteLength(int value)
-    {
-        uint rest = (uint)value;
-        while (rest >= 0x80)
-        {
-            WriteByte((byte)(rest | 0x80));
-            rest >>= 7;
-        }
-
-        WriteByte((byte)rest);
-    }
+    public void WriteLength(int value) => WriteVarint((uint)value);
 
     /// <summary>Writes a run of bytes.</summary>
     /// <param name="value">The bytes.</param>
@@ -184,6 +174,42 @@ public sealed class RecordWriter
         {
             HeapRoom.OfProcess.Pace(bytes);
         }
+    }
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private void WriteWideVarint(UInt128 value)
+    {
+        WriteByte((byte)((byte)value | 0x80));
+        WriteVarint(value >> 7);
+    }
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private void WriteLongVarint(ulong value)
+    {
+        Span<byte> bytes = Reserve((int)((uint)BitOperations.Log2(value) / 7) + 1);
+        for (int i = 0; i < bytes.Length; i++, value >>= 7)
+        {
+            bytes[i] = (byte)(value | 0x80);
+        }
+
+        bytes[^1] &= 0x7F;
+    }
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private void Release()
+    {
+        Room?.NoteGarbage();
+        (_released ??= new(_buffer)).SetTarget(_buffer);
+        _buffer = new byte[_restartCapacity];
+    }
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private Span<byte> ReserveBeyond(int count)
+    {
+        ArgumentOutOfRangeException.ThrowIfNegative(count);
+        Grow(count);
+        Length += count;
+        return _buffer.AsSpan(Length - count, count);
     }
 
     private void Grow(int count)

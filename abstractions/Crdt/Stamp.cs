@@ -28,6 +28,13 @@ public readonly record struct Stamp(ulong Value) : IComparable<Stamp>
         new((ulong)Math.Clamp(unixMilliseconds, 0, (long)(ulong.MaxValue >> LogicalBits)) << LogicalBits);
 
     /// <inheritdoc/>
+    /// <remarks>The generated method goes through a comparer, which uses up the JIT's inlining budget.</remarks>
+    public bool Equals(Stamp other) => Value == other.Value;
+
+    /// <inheritdoc/>
+    public override int GetHashCode() => Value.GetHashCode();
+
+    /// <inheritdoc/>
     public int CompareTo(Stamp other) => Value.CompareTo(other.Value);
 
     /// <summary>Orders stamps.</summary>

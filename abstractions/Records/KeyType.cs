@@ -36,6 +36,7 @@ public sealed class KeyType
         IsSingle = isSingle;
         Encoding = encoding;
         Kinds = kinds;
+        Kind = kinds[0];
     }
 
     /// <summary>The word TYPE answers.</summary>
@@ -84,5 +85,5 @@ public sealed class KeyType
     public RenameObserver? OnRename { get; init; }
 
     /// <summary>The kind whose elements are counted and make the key exist.</summary>
-    public RecordKind Kind => Kinds[0];
+    public RecordKind Kind { get; }
 }

@@ -37,9 +37,9 @@ internal struct ListPush(ListEnd end, Dot? anchor = null)
         Span<byte> position = stackalloc byte[ListPosition.RootBytes];
         ListPosition.WritePushed(position, ListEnd.Right, call.Dot, (ushort)index);
         int length = value.Length + 1;
-        Span<byte> payload = length <= ValueBytesOnStack ? stackalloc byte[ValueBytesOnStack] : new byte[length];
+        Span<byte> payload = length <= ValueBytesOnStack ? stackalloc byte[length] : new byte[length];
         ListValue.WritePushed(payload, value);
-        result.Put(ListRecord.Kind, position, payload[..length]);
+        result.Put(ListRecord.Kind, position, payload);
     }
 
     /// <summary>Puts a new element at a position made of the call's dot.</summary>
@@ -52,8 +52,8 @@ internal struct ListPush(ListEnd end, Dot? anchor = null)
         }
 
         int length = value.Length + 1;
-        Span<byte> payload = length <= ValueBytesOnStack ? stackalloc byte[ValueBytesOnStack] : new byte[length];
+        Span<byte> payload = length <= ValueBytesOnStack ? stackalloc byte[length] : new byte[length];
         ListValue.WritePushed(payload, value);
-        key.Put(ListRecord.Kind, position, payload[..length], new PutOptions(isNew: true));
+        key.Put(ListRecord.Kind, position, payload, new PutOptions(isNew: true));
     }
 }

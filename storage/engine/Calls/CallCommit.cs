@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Runtime.InteropServices;
 using System.Text;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Cluster;
@@ -88,16 +89,9 @@ internal sealed class CallCommit(
             return;
         }
 
-        int created = 0;
-        changes.Conclude(call.Effects, ChangeCause.Client, call);
-        foreach (TouchedKey key in call.Effects.Changed)
+        if (call.Dot != default || !call.Effects.IsEmpty)
         {
-            call.NoteWritten(key.Entry);
-            call.Notices.AddChange(key.Entry);
-            if (key.IsNew)
-            {
-                call.Notices.AddNew(created++, key.Entry.NameSpan);
-            }
+            ConcludeChanges(call);
         }
 
         foreach (KeyEntry entry in call.Expired)
@@ -106,6 +100,21 @@ internal sealed class CallCommit(
         }
 
         call.Notices.Tell(call.Session, call.Flushes.HasAny);
+    }
+
+    private void ConcludeChanges(EngineCall call)
+    {
+        int created = 0;
+        changes.Conclude(call.Effects, ChangeCause.Client, call);
+        foreach (TouchedKey key in CollectionsMarshal.AsSpan(call.Effects.Changed))
+        {
+            call.NoteWritten(key.Entry);
+            call.Notices.AddChange(key.Entry);
+            if (key.IsNew)
+            {
+                call.Notices.AddNew(created++, key.Entry.NameSpan);
+            }
+        }
     }
 
     /// <summary>Records what locks, multi-key reads and forwarding need to know of a write in a sharded cluster.</summary>

@@ -106,6 +106,7 @@ internal sealed class CallDeltas(CausalContext context, CallEffects effects)
         EndRecord(token);
     }
 
+    [MethodImpl(MethodImplOptions.NoInlining)]
     public RecordState Put(
         KeyEntry entry,
         RecordKind kind,
@@ -141,20 +142,20 @@ internal sealed class CallDeltas(CausalContext context, CallEffects effects)
             PassInsertions();
         }
 
-        if (context.Counters.IsKept && CounterHistory.SlotIn(old, Dot.Origin) is { } own)
+        if (context.Counters.IsKept)
         {
-            context.Counters.Note(entry, element, own, _began);
+            NoteCounter(entry, element, old);
         }
 
         if (!TryCount(old, amount, out RecordState counted))
         {
-            return Join(entry, kind, element, old, CellDelta.Increment(old.ToCell(), Dot, amount));
+            return JoinIncrement(entry, kind, element, old, amount);
         }
 
         int token = BeginRecord(entry, kind.Tag, element);
         if (MustCarry(old.Deadline))
         {
-            CellDelta.Increment(old.ToCell(), Dot, amount).Write(effects.Body);
+            IncrementOf(old, amount).Write(effects.Body);
         }
         else
         {
@@ -166,6 +167,7 @@ internal sealed class CallDeltas(CausalContext context, CallEffects effects)
     }
 
     /// <summary>Advances the call's own counter slot, which the record has.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
     public CounterSlot Increment(KeyEntry entry, RecordKind kind, in CounterSlot current, CounterSum amount)
     {
         context.Counters.Note(entry, element: default, current, _began);
@@ -216,6 +218,7 @@ internal sealed class CallDeltas(CausalContext context, CallEffects effects)
 
     /// <summary>Removes an element together with what others write to it before they know. Where nobody else writes, that
     /// is a removal like others.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
     public RecordState RemoveFinally(
         KeyEntry entry, RecordKind kind, ReadOnlySpan<byte> element, in RecordState old, Stamp since)
     {
@@ -493,6 +496,7 @@ internal sealed class CallDeltas(CausalContext context, CallEffects effects)
     private bool IsUpdate(in PutOptions options) => options.IsUpdate && !context.Cluster.IsAlone;
 
     /// <summary>Journals a delta and joins it into a record.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
     private RecordState Join(
         KeyEntry entry, RecordKind kind, ReadOnlySpan<byte> element, in RecordState old, Cell delta)
     {
@@ -506,6 +510,22 @@ internal sealed class CallDeltas(CausalContext context, CallEffects effects)
         Shipped(old, delta).Write(effects.Body);
         EndRecord(token);
         return RecordState.From(Joined(old, delta, entry.Partition));
+    }
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private RecordState JoinIncrement(KeyEntry entry, RecordKind kind, ReadOnlySpan<byte> element, in RecordState old, CounterSum amount) =>
+        Join(entry, kind, element, old, IncrementOf(old, amount));
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private Cell IncrementOf(in RecordState old, CounterSum amount) => CellDelta.Increment(old.ToCell(), Dot, amount);
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private void NoteCounter(KeyEntry entry, ReadOnlySpan<byte> element, in RecordState old)
+    {
+        if (CounterHistory.SlotIn(old, Dot.Origin) is { } own)
+        {
+            context.Counters.Note(entry, element, own, _began);
+        }
     }
 
     /// <summary>The way of nearly every INCR: a counter that this node alone has written and that fits the fields.
@@ -567,11 +587,14 @@ internal sealed class CallDeltas(CausalContext context, CallEffects effects)
     [MethodImpl(MethodImplOptions.NoInlining)]
     private int BeginRecord(KeyEntry entry, byte tag, ReadOnlySpan<byte> element)
     {
-        effects.Refusal ??= effects.RefusalOf(tag);
+        if (effects.RefusalOf(tag) is { } refusal)
+        {
+            effects.Refusal ??= refusal;
+        }
+
         return effects.BeginRecord(entry, tag, element);
     }
 
-    [MethodImpl(MethodImplOptions.NoInlining)]
     private void EndRecord(int token)
     {
         JournalEntry.EndRecord(effects.Body, token);

@@ -104,9 +104,13 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
     public int BeginRecord(KeyEntry key, byte tag, ReadOnlySpan<byte> element)
     {
         bool repeatsKey = key == _sharedKey;
-        if (!repeatsKey)
+        if (data.LargeKeys.SharesName(key.NameSpan.Length))
         {
-            _sharedKey = data.LargeKeys.SharesName(key.NameSpan.Length) ? key : null;
+            _sharedKey = key;
+        }
+        else
+        {
+            EndKey();
         }
 
         return JournalEntry.BeginRecord(Body, key.Partition, key.NameSpan, tag, element, repeatsKey);
@@ -132,7 +136,7 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
         step.State = state;
         step.SavedAt = -1;
         ulong address = RecordDigests.AddressOf(entry, [tag]);
-        step.Change = _digests.Of(address, tag, state);
+        step.Change = state.IsEmpty ? 0 : _digests.Of(address, tag, state);
         if (isOverwritten)
         {
             step.SavedAt = _saved.Length;
@@ -256,24 +260,27 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
     /// <param name="entry">The key.</param>
     /// <param name="suffix">The element's suffix.</param>
     /// <param name="at">The element; nobody reads its old value any more, and no index is made of it.</param>
-    /// <param name="head">The record, with an empty payload.</param>
+    /// <param name="was">Its record, with an empty payload.</param>
+    /// <param name="old">Its payload.</param>
+    /// <param name="head">The new record, with an empty payload.</param>
     /// <param name="payload">The payload.</param>
     /// <returns>False when it has to be replaced.</returns>
     public bool TryOverwriteElement(
         KeyEntry entry,
         ReadOnlySpan<byte> suffix,
         ElementTree.Position at,
+        in RecordState was,
+        ReadOnlySpan<byte> old,
         in RecordState head,
         ReadOnlySpan<byte> payload)
     {
         // Before anything changes: there may be no memory for a step.
         _undo.Prepare();
         int savedAt = _savedElements.Length;
-        RecordState was = at.ReadHead(out ReadOnlySpan<byte> old);
         _savedElements.WriteBytes(suffix);
         _savedElements.WriteBytes(old);
         int length = old.Length;
-        if (!entry.Elements!.TryOverwrite(at, head, payload))
+        if (!entry.Elements!.TryOverwrite(suffix, at, head, payload))
         {
             _savedElements.Truncate(savedAt);
             return false;
@@ -660,6 +667,7 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
     }
 
     /// <summary>A key without elements must leave nothing in the digest of its partition when it goes.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
     private void DropProvisionalDigest(KeyEntry entry)
     {
         ref UndoStep step = ref Remember(entry, UndoKind.Register);
@@ -733,7 +741,11 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
             entry.Elements.Hidden = null;
         }
 
-        DeriveDeadline(entry, suffix, was, state);
+        if (was.HasDeadline || state.HasDeadline)
+        {
+            DeriveDeadline(entry, suffix, was, state);
+        }
+
         if (_types.KindOf(suffix[0]) is { Index: not null } kind)
         {
             DeriveIndex(entry, suffix, kind, was, state);
@@ -741,6 +753,7 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
     }
 
     /// <summary>Keeps the list of deadlines in step with an element.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
     private void DeriveDeadline(KeyEntry entry, ReadOnlySpan<byte> suffix, in RecordState was, in RecordState state)
     {
         long before = was.IsVisible ? was.Deadline : Cell.NoDeadline;
@@ -762,6 +775,7 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
     }
 
     /// <summary>Keeps an index in step with an element.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
     private void DeriveIndex(
         KeyEntry entry, ReadOnlySpan<byte> suffix, RecordKind kind, in RecordState was, in RecordState state)
     {
@@ -795,16 +809,18 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
         }
     }
 
+    [MethodImpl(MethodImplOptions.NoInlining)]
     private void AddDerived(KeyEntry entry, ReadOnlySpan<byte> suffix)
     {
         Collection elements = entry.Elements!;
         ElementTree.Position at = elements.Tree.Find(suffix);
 
         // It is there already when what it is derived from is on disk, and was taken for absent.
-        RememberElement(entry, suffix, at.IsValid ? at.State : default, elements.Knows(at, suffix));
+        RememberElement(entry, suffix, Payloads.Read(at), elements.Knows(at, suffix));
         elements.Set(suffix, at, RecordState.Derived);
     }
 
+    [MethodImpl(MethodImplOptions.NoInlining)]
     private void RemoveDerived(KeyEntry entry, ReadOnlySpan<byte> suffix)
     {
         Collection elements = entry.Elements!;
@@ -863,6 +879,7 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
         : GC.AllocateUninitializedArray<byte>(bytes);
 
     /// <summary>Memory grows with the body: each value in it is also copied into its key.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
     private void CheckRoom()
     {
         Limit.Check(Records, Body.Length);

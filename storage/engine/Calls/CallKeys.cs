@@ -42,26 +42,17 @@ internal sealed class CallKeys(
 
     /// <summary>Finds a key wherever it is in memory, or notes from where it has to be brought.</summary>
     [MethodImpl(MethodImplOptions.NoInlining)]
-    public Key Open(ReadOnlySpan<byte> name, scoped in KeyIdentity key, int space, bool isReadOnly = false)
+    public KeyHandle Open(scoped in KeyIdentity key, int space, bool isReadOnly = false)
     {
         (ushort partition, ulong hash) = (key.Partition, key.Hash);
         Shard shard = data.ShardOf(partition);
         Invariant.That(shard.Lock.IsHeldByCurrentThread, "a call opens only keys its command row names");
-        if (context.Cluster.UsesFences)
+        if (context.Cluster.UsesFences && OpenSharded(shard, key, space) is { } remote)
         {
-            if (call.GlanceUse != GlanceUse.None && OpenGlanced(shard, key, space) is { } glanced)
-            {
-                return new Key(call, name, glanced);
-            }
-
-            leases.Require(key);
-            if (call.Footprint.Snapshot?.Find(key) is { } copy)
-            {
-                return Open(name, key, copy);
-            }
+            return remote;
         }
 
-        if ((call.Flushes.HasAny || !data.Unswept.IsEmpty) && TryOpenFlushed(name, key, space, out Key flushed))
+        if ((call.Flushes.HasAny || !data.Unswept.IsEmpty) && OpenFlushed(key, space) is { } flushed)
         {
             return flushed;
         }
@@ -77,18 +68,18 @@ internal sealed class CallKeys(
         {
             if (shard.MayHaveCold(hash, key.Name))
             {
-                call.Needs.Add(new ColdKey(hash, partition, key.Name.ToArray()));
+                NoteCold(key);
             }
 
             CountMiss(key.Name);
-            return new Key(call, name, TakeAbsent(key, space));
+            return TakeAbsent(key, space);
         }
 
         if (entry.Elements is { IsPaged: true } && call.Ticket is { MustNotBlock: true })
         {
             // Some operations on it read the store directly.
             call.RunElsewhere();
-            return new Key(call, name, TakeAbsent(key, space));
+            return TakeAbsent(key, space);
         }
 
         if (entry.Elements is { IsPaged: false } elements && elements.NextDeadline <= call.Moment.Passed && !entry.IsHidden &&
@@ -97,11 +88,11 @@ internal sealed class CallKeys(
             expiry.ReapElements(entry, ReapedPerCallMax);
         }
 
-        return Open(name, key, entry);
+        return Open(key, entry);
     }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private Key Open(ReadOnlySpan<byte> name, scoped in KeyIdentity key, KeyEntry entry)
+    private KeyEntry Open(scoped in KeyIdentity key, KeyEntry entry)
     {
         entry.IsHollow = entry.Elements is not null && expiry.IsAllDue(entry);
         bool exists = entry.HasContent && !call.Moment.IsPast(entry.Deadline) && !entry.IsHollow;
@@ -117,34 +108,13 @@ internal sealed class CallKeys(
 
         Use(entry);
         ReportUse(key);
-
-        return new Key(call, name, entry);
+        return entry;
     }
 
     /// <summary>The key's entry, ready to be written; see <see cref="CallExpiry.BeforeWrite"/>.</summary>
     public KeyEntry ForWrite(Key key, RecordKind? added = null)
     {
-        KeyEntry? entry = EngineCall.Find(key);
-        if (entry is null)
-        {
-            var absent = (AbsentKey)key.Handle;
-            Shard shard = data.ShardOf(absent.Partition);
-            ReadOnlySpan<byte> stored = NameOf(absent, key);
-            Dictionary<byte[], KeyEntry>? sinceFlush = call.Flushes.WrittenSince(absent.Space);
-            entry = sinceFlush is null ? shard.Find(absent.Hash, stored) : sinceFlush.GetValueOrDefault(stored.ToArray());
-            if (entry is null)
-            {
-                // A call with needs will be rolled back, and an entry in the table would say that the key is absent.
-                entry = sinceFlush is null && call.Needs.IsEmpty
-                    ? shard.Create(stored, absent.Hash)
-                    : new KeyEntry(stored.ToArray(), absent.Hash, absent.Partition) { IsUnwritten = true };
-                (entry.IsUsed, entry.LastUsedSeconds) = (true, (uint)(call.Now / 1000));
-                sinceFlush?.Add(entry.Name, entry);
-            }
-
-            absent.Entry = entry;
-        }
-
+        KeyEntry entry = EngineCall.Find(key) ?? Create((AbsentKey)key.Handle, key.Name);
         if (entry.Deadline != Cell.NoDeadline || entry.IsHollow || entry.Elements is { Register.IsEmpty: false })
         {
             expiry.BeforeWrite(entry, added);
@@ -159,7 +129,7 @@ internal sealed class CallKeys(
     }
 
     /// <summary>See <see cref="KeyspaceCall.StoredNameOf"/>.</summary>
-    public byte[] StoredNameOf(Key key) => key.Handle is KeyEntry entry ? entry.Name : NameOf((AbsentKey)key.Handle, key).ToArray();
+    public byte[] StoredNameOf(Key key) => key.Handle is KeyEntry entry ? entry.Name : NameOf((AbsentKey)key.Handle, key.Name).ToArray();
 
     /// <summary>See <see cref="KeyspaceCall.Touch"/>.</summary>
     public void Touch(Key key, long idleMilliseconds)
@@ -199,28 +169,43 @@ internal sealed class CallKeys(
     };
 
     /// <summary>Opens a key in a space that the call has flushed, or one that has to be swept first.</summary>
-    private bool TryOpenFlushed(ReadOnlySpan<byte> name, scoped in KeyIdentity key, int space, out Key opened)
+    /// <returns>Null if no flush concerns it.</returns>
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private KeyHandle? OpenFlushed(scoped in KeyIdentity key, int space)
     {
-        opened = default;
         if (call.Flushes.WrittenSince(space) is not { } written)
         {
             if (!data.Unswept.IsStale(data.ShardOf(key.Partition), key.Hash, key.Name))
             {
-                return false;
+                return null;
             }
 
-            call.Needs.Add(new ColdKey(key.Hash, key.Partition, key.Name.ToArray()));
+            NoteCold(key);
         }
         else if (written.TryGetValue(key.Name.ToArray(), out KeyEntry? entry))
         {
-            opened = Open(name, key, entry);
-            return true;
+            return Open(key, entry);
         }
 
         CountMiss(key.Name);
-        opened = new Key(call, name, TakeAbsent(key, space));
-        return true;
+        return TakeAbsent(key, space);
     }
+
+    /// <returns>Null unless the key is read from a glance or a snapshot.</returns>
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private KeyHandle? OpenSharded(Shard shard, scoped in KeyIdentity key, int space)
+    {
+        if (call.GlanceUse != GlanceUse.None && OpenGlanced(shard, key, space) is { } glanced)
+        {
+            return glanced;
+        }
+
+        leases.Require(key);
+        return call.Footprint.Snapshot?.Find(key) is { } copy ? Open(key, copy) : null;
+    }
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private void NoteCold(scoped in KeyIdentity key) => call.Needs.Add(new ColdKey(key.Hash, key.Partition, key.Name.ToArray()));
 
     /// <summary>Opens a key as its owner has told of it. To a command that replaces it, it seems absent.</summary>
     /// <returns>Null when it is held, or has to be copied.</returns>
@@ -237,7 +222,7 @@ internal sealed class CallKeys(
         if (shard.IsCold(key.Hash, key.Name))
         {
             // So are all keys of a partition that was given up, and to look costs less than to copy.
-            call.Needs.Add(new ColdKey(key.Hash, key.Partition, key.Name.ToArray()));
+            NoteCold(key);
             return TakeAbsent(key, space);
         }
 
@@ -292,6 +277,26 @@ internal sealed class CallKeys(
         return entry;
     }
 
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private KeyEntry Create(AbsentKey absent, ReadOnlySpan<byte> name)
+    {
+        Shard shard = data.ShardOf(absent.Partition);
+        ReadOnlySpan<byte> stored = NameOf(absent, name);
+        Dictionary<byte[], KeyEntry>? sinceFlush = call.Flushes.WrittenSince(absent.Space);
+        KeyEntry? entry = sinceFlush is null ? shard.Find(absent.Hash, stored) : sinceFlush.GetValueOrDefault(stored.ToArray());
+        if (entry is null)
+        {
+            // A call with needs will be rolled back, and an entry in the table would say that the key is absent.
+            entry = sinceFlush is null && call.Needs.IsEmpty
+                ? shard.Create(stored, absent.Hash)
+                : new KeyEntry(stored.ToArray(), absent.Hash, absent.Partition) { IsUnwritten = true };
+            (entry.IsUsed, entry.LastUsedSeconds) = (true, (uint)(call.Now / 1000));
+            sinceFlush?.Add(entry.Name, entry);
+        }
+
+        return absent.Entry = entry;
+    }
+
     private AbsentKey TakeAbsent(scoped in KeyIdentity key, int space)
     {
         if (_absentUsed == _absent.Count && _absentUsed < AbsentKeysKept)
@@ -309,7 +314,7 @@ internal sealed class CallKeys(
         return absent;
     }
 
-    private ReadOnlySpan<byte> NameOf(AbsentKey absent, Key key) => absent.HiddenName ?? call.Names.In(absent.Space, key.Name);
+    private ReadOnlySpan<byte> NameOf(AbsentKey absent, ReadOnlySpan<byte> name) => absent.HiddenName ?? call.Names.In(absent.Space, name);
 
     private void CountMiss(ReadOnlySpan<byte> stored)
     {

@@ -17,11 +17,6 @@ internal sealed class CallNames(KeyspaceData data)
     /// <summary>Remembers an address already computed to find the shard.</summary>
     public void Hint(in KeyIdentity key)
     {
-        if (IsHinted(key.Name))
-        {
-            return;
-        }
-
         _hintLength = key.Name.Length is > 0 and <= HintBytesMax && !StoredName.IsMarked(key.Name)
             ? key.Name.Length
             : -1;

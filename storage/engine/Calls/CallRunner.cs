@@ -1,4 +1,5 @@
 using System.Numerics;
+using System.Runtime.CompilerServices;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Commands;
@@ -75,7 +76,7 @@ internal sealed class CallRunner(
             {
                 EngineCall call = calls[shard.Index];
                 call.Names.Hint(key);
-                return Run(work, call, 1UL << shard.Index, session, writer, ticket);
+                return Run(ref work, call, 1UL << shard.Index, session, writer, ticket);
             }
             finally
             {
@@ -83,19 +84,10 @@ internal sealed class CallRunner(
             }
         }
 
-        var ahead = new KeysAhead(data, work.Writes);
-        ulong mask = work.FindShards(locks, ticket.KeyIndexes, ref ahead);
-
-        // What reads without naming keys may count them, and for that may have to wait for other nodes or for a flush.
-        if (mask == 0 && !work.RunsCommands && !((context.Presence.IsPartial || !data.Unswept.IsEmpty) && command.Has(CommandFlags.ReadOnly)))
-        {
-            return RunOutside(command, args, session, writer, ticket);
-        }
-
-        ahead.Fetch();
-        return Enter(work, mask, session, writer, ticket);
+        return ExecuteOnAnyKeys(command, args, session, writer, ticket);
     }
 
+    [MethodImpl(MethodImplOptions.NoInlining)]
     public ExecuteOutcome Execute(Transaction transaction, ISession session, RespWriter writer, CallTicket ticket)
     {
         ThrowFailure(ticket);
@@ -103,7 +95,7 @@ internal sealed class CallRunner(
         var ahead = new KeysAhead(data, work.Writes);
         ulong mask = work.FindShards(locks, ticket.KeyIndexes, ref ahead);
         ahead.Fetch();
-        return Enter(work, mask, session, writer, ticket);
+        return Enter(ref work, mask, session, writer, ticket);
     }
 
     private static void ThrowFailure(CallTicket ticket)
@@ -115,8 +107,26 @@ internal sealed class CallRunner(
         }
     }
 
+    /// <remarks>It is not inlined, or single-key commands would pay for clearing its large stack frame.</remarks>
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private ExecuteOutcome ExecuteOnAnyKeys(CommandSpec command, CommandArgs args, ISession session, RespWriter writer, CallTicket ticket)
+    {
+        var work = new CommandWork(command, args);
+        var ahead = new KeysAhead(data, work.Writes);
+        ulong mask = work.FindShards(locks, ticket.KeyIndexes, ref ahead);
+
+        // What reads without naming keys may count them, and for that may have to wait for other nodes or for a flush.
+        if (mask == 0 && !work.RunsCommands && !((context.Presence.IsPartial || !data.Unswept.IsEmpty) && command.Has(CommandFlags.ReadOnly)))
+        {
+            return RunOutside(command, args, session, writer, ticket);
+        }
+
+        ahead.Fetch();
+        return Enter(ref work, mask, session, writer, ticket);
+    }
+
     private ExecuteOutcome Enter<TWork>(
-        in TWork work, ulong mask, ISession session, RespWriter writer, CallTicket ticket)
+        scoped ref TWork work, ulong mask, ISession session, RespWriter writer, CallTicket ticket)
         where TWork : struct, ICallWork, allows ref struct
     {
         // What runs commands runs in some shard, even if it names no keys.
@@ -136,7 +146,7 @@ internal sealed class CallRunner(
 
             EngineCall call = calls[BitOperations.TrailingZeroCount(mask)];
             call.Names.Hint(default);
-            return Run(work, call, mask, session, writer, ticket);
+            return Run(ref work, call, mask, session, writer, ticket);
         }
         finally
         {
@@ -191,7 +201,7 @@ internal sealed class CallRunner(
     }
 
     private ExecuteOutcome Run<TWork>(
-        in TWork work, EngineCall call, ulong mask, ISession session, RespWriter writer, CallTicket ticket)
+        scoped ref TWork work, EngineCall call, ulong mask, ISession session, RespWriter writer, CallTicket ticket)
         where TWork : struct, ICallWork, allows ref struct
     {
         if (ticket.IsRevoked)
@@ -209,16 +219,17 @@ internal sealed class CallRunner(
         }
 
         ticket.Withdraw();
-        if (context.Cluster.UsesFences && HoldForPeers(work, call, writer, ticket) is { } waiting)
+        if (context.Cluster.UsesFences && HoldForPeers(ref work, call, writer, ticket) is { } waiting)
         {
             return waiting;
         }
 
-        using Lending loans = data.Packing.BeginWrite(work.Writes ? mask : 0);
+        bool writes = work.Writes;
+        using Lending loans = data.Packing.BeginWrite(writes ? mask : 0);
         Shard first = locks.First(mask);
         Dot dot = default;
         Moment now = ReadClock(mask, ticket);
-        if (work.Writes)
+        if (writes)
         {
             if (work.FindRefusal(refusals, ticket) is { IsEmpty: false } refusal)
             {
@@ -250,17 +261,17 @@ internal sealed class CallRunner(
         }
 
         int mark = writer.Length;
-        Begin(work, call, now, dot, session, ticket);
+        Begin(ref work, call, now, dot, session, ticket);
         try
         {
             Reply reply = work.Run(call, session, writer, ticket.Retry);
-            while (!call.Needs.IsEmpty && work is { Writes: true, RunsCommands: false } && call.Direct.IsStarving(ticket))
+            while (!call.Needs.IsEmpty && writes && !work.RunsCommands && call.Direct.IsStarving(ticket))
             {
                 call.TakeBack();
                 writer.RollBackTo(mark);
                 reader.ReadAtOnce(call.Needs.For(ticket));
                 call.End();
-                Begin(work, call, now, dot, session, ticket);
+                Begin(ref work, call, now, dot, session, ticket);
                 reply = work.Run(call, session, writer, ticket.Retry);
             }
 
@@ -270,10 +281,10 @@ internal sealed class CallRunner(
                 call.TakeBack();
                 writer.RollBackTo(mark);
                 return call.Needs.IsEmpty && reply.AwaitedRead is { } read ? BeginRead(read, writer, ticket)
-                    : call.Needs.IsEmpty ? ParkForKeys(work, call, ticket, reply)
+                    : call.Needs.IsEmpty ? ParkForKeys(ref work, call, ticket, reply)
                     : call.Needs.Obstacle is { } obstacle ? ticket.WaitFor(obstacle, writer)
                     : call.Needs.IsOutOfReach ? Refuse(OutOfReach, writer, ticket)
-                    : TryParkForGlance(work, call, ticket) ? ExecuteOutcome.Parked
+                    : TryParkForGlance(ref work, call, ticket) ? ExecuteOutcome.Parked
                     : ParkForNeeds(call, writer, ticket);
             }
 
@@ -285,7 +296,7 @@ internal sealed class CallRunner(
 
             // Nothing may fail once the entry is in the journal, so the reply is written first.
             writer.Write(reply);
-            if (commit.Append(call, work.Writes, ticket, first, work.FreesSpace) is { IsEmpty: false } refusal)
+            if (commit.Append(call, writes, ticket, first, writes && work.FreesSpace) is { IsEmpty: false } refusal)
             {
                 call.TakeBack();
                 writer.RollBackTo(mark);
@@ -315,13 +326,13 @@ internal sealed class CallRunner(
         finally
         {
             call.End();
-            if (work.Writes)
+            if (writes)
             {
                 context.EndWrite(first);
             }
         }
 
-        return Conclude(work, call, first, session, ticket);
+        return Conclude(ref work, call, first, session, ticket);
     }
 
     /// <summary>Consecutive commands of a pipeline share one reading, unless a call in one of their shards has seen a later time.</summary>
@@ -341,7 +352,7 @@ internal sealed class CallRunner(
         return now;
     }
 
-    private static void Begin<TWork>(in TWork work, EngineCall call, Moment now, Dot dot, ISession session, CallTicket ticket)
+    private static void Begin<TWork>(scoped ref TWork work, EngineCall call, Moment now, Dot dot, ISession session, CallTicket ticket)
         where TWork : struct, ICallWork, allows ref struct
     {
         CommandFlags flags = work.Flags;
@@ -351,7 +362,7 @@ internal sealed class CallRunner(
     }
 
     private ExecuteOutcome Conclude<TWork>(
-        in TWork work, EngineCall call, Shard first, ISession session, CallTicket ticket)
+        scoped ref TWork work, EngineCall call, Shard first, ISession session, CallTicket ticket)
         where TWork : struct, ICallWork, allows ref struct
     {
         first.Hits += call.Keys.Hits;
@@ -380,6 +391,7 @@ internal sealed class CallRunner(
     }
 
     /// <summary>A client must not cache what it read from a snapshot: the keys may have changed before they were tracked.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
     private static void InvalidateSnapshot(EngineCall call, CallTicket ticket)
     {
         if (ticket.Peers is { Snapshot: not null } peers)
@@ -413,7 +425,8 @@ internal sealed class CallRunner(
 
     /// <summary>Holds a call back that is known to need copies or a fence before it runs.</summary>
     /// <returns>Null when it goes on.</returns>
-    private ExecuteOutcome? HoldForPeers<TWork>(in TWork work, EngineCall call, RespWriter writer, CallTicket ticket)
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private ExecuteOutcome? HoldForPeers<TWork>(scoped ref TWork work, EngineCall call, RespWriter writer, CallTicket ticket)
         where TWork : struct, ICallWork, allows ref struct
     {
         if (ticket.Peers?.Surveys is { HasFailed: true })
@@ -475,6 +488,7 @@ internal sealed class CallRunner(
         return Refuse(error, writer, ticket);
     }
 
+    [MethodImpl(MethodImplOptions.NoInlining)]
     private static ExecuteOutcome Refuse(ReadOnlySpan<byte> error, RespWriter writer, CallTicket ticket)
     {
         writer.Error(error);
@@ -491,7 +505,7 @@ internal sealed class CallRunner(
     }
 
     /// <summary>Lets a call that lacks copies first try to do without.</summary>
-    private bool TryParkForGlance<TWork>(in TWork work, EngineCall call, CallTicket ticket)
+    private bool TryParkForGlance<TWork>(scoped ref TWork work, EngineCall call, CallTicket ticket)
         where TWork : struct, ICallWork, allows ref struct
     {
         if (call.Needs.Unleased.Count is 0 or > Limits.KeysFetchedAheadMax || context.Cluster.Leases is not { Glances: true } ||
@@ -632,6 +646,7 @@ internal sealed class CallRunner(
         return ExecuteOutcome.Parked;
     }
 
+    [MethodImpl(MethodImplOptions.NoInlining)]
     private ExecuteOutcome AwaitRead(RunningRead read, RespWriter writer, CallTicket ticket)
     {
         if (ticket.IsRevoked)
@@ -649,7 +664,8 @@ internal sealed class CallRunner(
         return ExecuteOutcome.Done;
     }
 
-    private ExecuteOutcome ParkForKeys<TWork>(in TWork work, EngineCall call, CallTicket ticket, Reply wait)
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private ExecuteOutcome ParkForKeys<TWork>(scoped ref TWork work, EngineCall call, CallTicket ticket, Reply wait)
         where TWork : struct, ICallWork, allows ref struct
     {
         var queues = new List<WaitQueue>();

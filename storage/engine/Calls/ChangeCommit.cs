@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Marekvs.Abstractions.Hosting;
 
 namespace Marekvs.Storage.Engine;
@@ -58,7 +59,7 @@ internal sealed class ChangeCommit(KeyspaceData data, CausalContext context, Not
 
         effects.Changed.Clear();
         Dictionary<KeyEntry, ulong>? digests = cause == ChangeCause.Peer ? effects.SumChanges() : null;
-        foreach (KeyEntry entry in effects.Touched)
+        foreach (KeyEntry entry in CollectionsMarshal.AsSpan(effects.Touched))
         {
             Shard shard = data.ShardOf(entry.Partition);
             bool existed = entry.IsCounted;
@@ -98,12 +99,9 @@ internal sealed class ChangeCommit(KeyspaceData data, CausalContext context, Not
             }
         }
 
-        if (cause != ChangeCause.Upkeep)
+        for (int i = 0; i < effects.Tombstones.Count && cause != ChangeCause.Upkeep; i++)
         {
-            foreach ((KeyEntry entry, byte[] suffix) in effects.Tombstones)
-            {
-                data.Tombstones.Add(new Tombstone(entry, suffix));
-            }
+            data.Tombstones.Add(new Tombstone(effects.Tombstones[i].Entry, effects.Tombstones[i].Suffix));
         }
 
         if (cause != ChangeCause.Replay && mayEvict)

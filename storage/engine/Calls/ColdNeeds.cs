@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using Marekvs.Abstractions.Cluster;
 
@@ -16,38 +17,41 @@ internal sealed class ColdNeeds
     private readonly List<KeyName> _unleased = [];
     private long _bytes;
 
+    // Most calls miss nothing, and ask several times.
+    private bool _mayHaveAny;
+
     /// <summary>Keys that other nodes have to be asked for, each as often as it was opened.</summary>
     public IReadOnlyList<KeyName> Unleased => _unleased;
 
     /// <summary>The part of the key space that a walk needs next.</summary>
-    public KeyPageRequest? KeyPage { get; set; }
+    public KeyPageRequest? KeyPage { get; set => field = Set(value); }
 
     /// <summary>Shards that a command run by another needs besides those that were entered.</summary>
-    public ulong Shards { get; set; }
+    public ulong Shards { get; set => field = Set(value); }
 
     /// <summary>A thread that need not serve others: see <see cref="Abstractions.Records.KeyspaceCall.RunElsewhere"/>.
     /// </summary>
-    public bool IsOfThread { get; set; }
+    public bool IsOfThread { get; set => field = Set(value); }
 
     /// <summary>Whether the call has looked at a key for which no owner answers: it is refused.</summary>
     public bool IsOutOfReach { get; set; }
 
     /// <summary>The fence that the call has to wait for, or null.</summary>
-    public FenceKind? Fence { get; set; }
+    public FenceKind? Fence { get; set => field = Set(value); }
 
     /// <summary>Whether the call may have read part of a transaction.</summary>
-    public bool IsFractured { get; set; }
+    public bool IsFractured { get; set => field = Set(value); }
 
     /// <summary>The partition of a large collection, at whose owner the call should run instead; or null.</summary>
     public ushort? ForwardTo { get; set; }
 
     /// <summary>What the call has to know of the keys of the cluster, or null.</summary>
-    public KeyQuery? Survey { get; set; }
+    public KeyQuery? Survey { get; set => field = Set(value); }
 
     /// <summary>Background work that the call has to wait for, or null.</summary>
-    public ICallObstacle? Obstacle { get; set; }
+    public ICallObstacle? Obstacle { get; set => field = Set(value); }
 
-    public bool IsEmpty => Shards == 0 && Obstacle is null && !IsOfThread && HasNoData && !IsOfPeers;
+    public bool IsEmpty => !_mayHaveAny || HasNothing();
 
     /// <summary>Whether other nodes have to be asked.</summary>
     public bool IsOfPeers => _unleased.Count > 0 || Fence is not null || Survey is not null || IsFractured;
@@ -78,7 +82,7 @@ internal sealed class ColdNeeds
 
     public void Add(in ColdValue value) => Note(_values, value, []);
 
-    public void Add(KeyName unleased) => _unleased.Add(unleased);
+    public void Add(KeyName unleased) => _unleased.Add(Set(unleased));
 
     /// <summary>Asks for the missing keys without their page rows. A handler that needs those after all misses again.</summary>
     public void SkipValues()
@@ -131,6 +135,8 @@ internal sealed class ColdNeeds
             Shards = 0;
             IsOfThread = IsOutOfReach = IsFractured = false;
         }
+
+        _mayHaveAny = false;
     }
 
     /// <summary>Makes the request for a parked call, which from now on pins the collections that it asks parts of;
@@ -153,12 +159,22 @@ internal sealed class ColdNeeds
             ticket.ResumeHere, ticket.Supplies, [.. _keys], KeyPage, [.. _elements], [.. _elementPages], [.. _values]);
     }
 
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private bool HasNothing() => Shards == 0 && Obstacle is null && !IsOfThread && HasNoData && !IsOfPeers;
+
+    private T Set<T>(T need)
+    {
+        _mayHaveAny = true;
+        return need;
+    }
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
     private void Note<T>(List<T> misses, T miss, byte[] name)
     {
         _bytes = HasNoData ? 0 : _bytes;
         if (BytesMax is null || _bytes <= BytesMax())
         {
-            misses.Add(miss);
+            misses.Add(Set(miss));
             _bytes += CallSupplies.ItemBytes + name.Length;
         }
     }

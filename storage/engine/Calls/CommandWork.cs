@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Resp;
 
@@ -53,11 +54,12 @@ internal readonly ref struct CommandWork(CommandSpec command, CommandArgs args) 
     public Reply Run(EngineCall call, ISession session, RespWriter writer, CallRetry retry)
     {
         call.BeginCommand(command, _args);
+        var invocation = new CommandCall(command, _args, call, writer, session, retry);
         Reply reply = Reply.None;
         bool isLarge = false;
         try
         {
-            reply = call.Run(command, new CommandCall(command, _args, call, writer, session, retry));
+            reply = call.Run(command, invocation);
         }
         catch (LargeResultException)
         {
@@ -101,6 +103,7 @@ internal readonly ref struct CommandWork(CommandSpec command, CommandArgs args) 
         }
     }
 
+    [MethodImpl(MethodImplOptions.NoInlining)]
     private bool MayAccessValues() => RunsCommands || command.Keys.FirstUse == KeyUse.None ||
         ((command.Keys.UseFinder?.Invoke(_args) ?? (command.Keys.FirstUse | command.Keys.RestUse)) & KeyUse.Access) != 0;
 }

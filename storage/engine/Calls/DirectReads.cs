@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Marekvs.Abstractions;
 
 namespace Marekvs.Storage.Engine;
@@ -27,7 +28,14 @@ internal sealed class DirectReads(EngineCall call, KeyspaceData data, ColdReader
     /// <summary>See <see cref="ColdNeeds.BytesMax"/>. Misses beyond the allowance would not be loaded anyway.</summary>
     public long MissedBytesMax() => call.Session is null || _cache is not null ? long.MaxValue : Allowance;
 
-    public void Begin(CallTicket? ticket) => _cache = ticket is { Supplies.ReadsDirectly: true } ? new Cache() : null;
+    public void Begin(CallTicket? ticket)
+    {
+        _cache = null;
+        if (ticket is { Supplies.ReadsDirectly: true })
+        {
+            _cache = new Cache();
+        }
+    }
 
     public void End() => _cache = null;
 
@@ -88,6 +96,7 @@ internal sealed class DirectReads(EngineCall call, KeyspaceData data, ColdReader
     public ElementPage ReadRange(ElementPageRequest request) => reader.Elements.Read(request);
 
     /// <returns>False if memory knows the element.</returns>
+    [MethodImpl(MethodImplOptions.NoInlining)]
     public bool TryReadElement(KeyEntry entry, ReadOnlySpan<byte> suffix, out RecordState state)
     {
         bool isUnknown = entry.Elements?.Knows(suffix) == false;
@@ -96,6 +105,7 @@ internal sealed class DirectReads(EngineCall call, KeyspaceData data, ColdReader
     }
 
     /// <summary>Reads a key that is not in memory. It is loaded only if it may be changed, by the command or by expiry.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
     public KeyEntry ReadKey(scoped in KeyIdentity key, bool isReadOnly)
     {
         byte[] name = key.Name.ToArray();

@@ -264,14 +264,23 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
         Moment moment, Dot dot, bool readOnly, CallTicket? ticket, ISession? session = null, bool noTouch = false,
         bool runsCommands = false)
     {
-        Session = session;
+        // Storing a reference costs a write barrier, and the commands of a pipeline have the same ones.
+        if (Session != session || _ticket != ticket)
+        {
+            (Session, _ticket) = (session, ticket);
+        }
+
         _swapped = null;
         (Publication, CompletesDelete, BuildStartedAt) = (null, false, null);
         _leases.Begin();
         Footprint.KeepTo(ticket);
         Flushes.Truncate(0);
         Database = session?.Database;
-        _effects.Room = session is null ? null : _data.Room;
+        if (session is not null && dot != default)
+        {
+            _effects.Room = _data.Room;
+        }
+
         if (session is not null && dot != default && ticket is { IsOfMaster: false, Reservation: null })
         {
             _effects.Limit.Max = _data.LargeKeys.WriteLimit;
@@ -293,10 +302,13 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
         _now = moment.Now;
         Expiry.Begin();
         _readOnly = readOnly;
-        _ticket = ticket;
         Direct.Begin(ticket);
         Pages.Begin(ticket, readOnly, runsCommands);
-        WaitState = ticket?.WaitState;
+        if (WaitState != ticket?.WaitState)
+        {
+            WaitState = ticket?.WaitState;
+        }
+
         Found = null;
         AwaitsArrivals = false;
         _condition = null;
@@ -641,7 +653,7 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
             Needs.Obstacle ??= _data.Reservations.Find(name, isWrite: _deltas.Dot != default, _ticket!.Reservation);
         }
 
-        Key opened = Keys.Open(name, key, space, isReadOnly);
+        var opened = new Key(this, name, Keys.Open(key, space, isReadOnly));
         if (!_data.RangeSweeps.IsEmpty)
         {
             Ranges.CheckOpened(opened, key.Name);

@@ -78,13 +78,24 @@ internal sealed class UndoSteps
     /// <param name="count">How many remain.</param>
     public void Truncate(int count)
     {
+        // Nearly all calls have a step or two.
+        if (Count <= BlockSteps && _blocks.Count <= BlocksKept)
+        {
+            foreach (ref UndoStep step in _blocks[0].AsSpan(count..Count))
+            {
+                step = default;
+            }
+
+            Count = count;
+            return;
+        }
+
         int kept = Math.Max(BlocksKept, (count + BlockSteps - 1) >> BlockBits);
         if (_blocks.Count > kept)
         {
             _blocks.RemoveRange(kept, _blocks.Count - kept);
         }
 
-        // Only what was used: nearly all calls have a step or two.
         int used = Math.Min(Count, _blocks.Count << BlockBits);
         for (int from = count, next; from < used; from = next)
         {

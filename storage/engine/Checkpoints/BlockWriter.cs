@@ -3,7 +3,7 @@ using Marekvs.Abstractions.Crdt;
 namespace Marekvs.Storage.Engine;
 
 /// <summary>Writes dirty packed keys to a batch straight from their blocks. Each stays in memory until the store has the batch.</summary>
-internal sealed class BlockWriter(KeyRows rows)
+internal sealed class BlockWriter(KeyRows rows, MemoryBound memory)
 {
     private readonly List<(Shard Shard, SliceIndex Index)> _flushing = [];
 
@@ -106,18 +106,46 @@ internal sealed class BlockWriter(KeyRows rows)
                 continue;
             }
 
-            ulong hash = shard.Blocks.HashOf(slot.Place);
-            if (KeyBlock.HasRows(shard.Blocks.At(slot.Place)) && !shard.TryBundle(hash, slot))
+            (uint block, ulong hash) = (slot.Place, shard.Blocks.HashOf(slot.Place));
+            uint stored = KeyBlock.HasRows(shard.Blocks.At(block)) ? shard.Blocks.TryBundle(hash, block) : block;
+            if (stored == 0)
             {
                 entries.Add(shard.Unpack(hash, slot));
                 continue;
             }
 
-            Span<byte> block = shard.Blocks.At(slot.Place);
-            rows.WriteBlock(hash, block);
-            KeyBlock.SetDeadlineStored(block, isStored: true);
+            try
+            {
+                rows.WriteBlock(hash, shard.Blocks.At(stored));
+            }
+            catch (OutOfMemoryException) when (stored != block)
+            {
+                shard.Blocks.Free(stored);
+                throw;
+            }
+
             shard.SetBlockDirty(slot, isDirty: false);
             marks[at] = SlotMarks.Flushing;
+            if (stored != block)
+            {
+                KeepOneForm(shard, hash, slot, stored);
+            }
+
+            KeyBlock.SetDeadlineStored(shard.Blocks.At(slot.Place), isStored: true);
+        }
+    }
+
+    /// <summary>Frees either the rows of a key or their bundle.</summary>
+    private void KeepOneForm(Shard shard, ulong hash, in KeySlot slot, uint bundled)
+    {
+        if (KeyBlock.IsHot(shard.Blocks.At(slot.Place)) && !memory.IsNearlyFull(shard))
+        {
+            shard.Blocks.Free(bundled);
+            shard.HotRows.Add(hash);
+        }
+        else
+        {
+            shard.ReplaceBlock(slot, bundled);
         }
     }
 }

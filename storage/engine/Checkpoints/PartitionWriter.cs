@@ -29,7 +29,7 @@ internal sealed class PartitionWriter
     {
         (_data, _store, _state) = (data, store, state);
         _rows = new KeyRows(data.Types, data.PagesEagerly ? 0 : data.ResidentElementsMax, Batch);
-        _blocks = new BlockWriter(_rows);
+        _blocks = new BlockWriter(_rows, data.Memory);
         _collections = new CollectionWriter(data, _rows);
     }
 

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
 
@@ -377,9 +378,9 @@ internal sealed class Collection(KeyTypeCatalog types, ElementTree? tree = null)
     }
 
     /// <inheritdoc cref="ElementTree.Position.TryOverwrite"/>
-    public bool TryOverwrite(ElementTree.Position at, in RecordState head, ReadOnlySpan<byte> payload)
+    public bool TryOverwrite(ReadOnlySpan<byte> suffix, ElementTree.Position at, in RecordState head, ReadOnlySpan<byte> payload)
     {
-        Writing?.Invoke(at.SuffixBytes);
+        Writing?.Invoke(suffix);
         bool wasDirty = at.Has(ElementMarks.Dirty);
         bool isOverwritten = Hidden is null && at.TryOverwrite(head, payload);
         _dirtyRows += isOverwritten && !wasDirty ? 1 : 0;
@@ -747,7 +748,7 @@ internal sealed class Collection(KeyTypeCatalog types, ElementTree? tree = null)
         if (state.IsVisible)
         {
             Count(suffix, 1);
-            _pagedBytes += BytesOf(suffix, state);
+            _pagedBytes += IsPaged ? BytesOf(suffix, state) : 0;
         }
 
         NoticeDeadline(suffix, state);
@@ -821,6 +822,7 @@ internal sealed class Collection(KeyTypeCatalog types, ElementTree? tree = null)
     }
 
     /// <summary>Keeps <see cref="NextDeadline"/> right when a derived record of a deadline comes or goes.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
     private void ShiftNextDeadline(ReadOnlySpan<byte> derived, in RecordState state)
     {
         long deadline = StorageKeys.DeadlineIn(derived);

@@ -116,7 +116,11 @@ internal abstract class ElementNode(byte first)
     /// <summary>Puts something among the first <see cref="Count"/> of a row.</summary>
     protected void InsertInto<T>(Span<T> row, int at, T item)
     {
-        row[at..Count].CopyTo(row[(at + 1)..]);
+        if (at < Count)
+        {
+            row[at..Count].CopyTo(row[(at + 1)..]);
+        }
+
         row[at] = item;
     }
 

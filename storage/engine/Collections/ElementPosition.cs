@@ -72,7 +72,7 @@ internal sealed partial class ElementTree
         {
             get => _holder is ElementLeaf leaf ? leaf.MarksAt(_at)
                 : _holder is BundleReader ? ElementMarks.Used
-                : PackedElements.MarksAt(Block, Place);
+                : PackedElements.MarksIn(Rows.MarkerOf(_at));
             set
             {
                 if (_holder is ElementLeaf leaf)
@@ -81,7 +81,7 @@ internal sealed partial class ElementTree
                 }
                 else
                 {
-                    PackedElements.SetMarks(Block, Place, value);
+                    PackedElements.SetMarks(ref Rows.MarkerOf(_at), value);
                 }
             }
         }
@@ -116,7 +116,7 @@ internal sealed partial class ElementTree
         {
             if (_holder is not BundleReader bundle)
             {
-                return Restamped(PackedElements.HeadAt(Block, Place, out payload));
+                return Leaf?.Restamp is null ? PackedElements.HeadAt(Block, Place, out payload) : Restamped(PackedElements.HeadAt(Block, Place, out payload));
             }
 
             payload = bundle.PayloadAt(_at);
@@ -139,18 +139,23 @@ internal sealed partial class ElementTree
             bool isOverwritten = _holder is not BundleReader && PackedElements.TryOverwrite(Leaf is { } leaf ? leaf.Open() : Block, Place, head, payload);
             if (isOverwritten)
             {
-                Marks |= ElementMarks.Written | ElementMarks.Used;
-                MarkDirty();
+                MarkDirty(ElementMarks.Written | ElementMarks.Used);
             }
 
             return isOverwritten;
         }
 
         /// <summary>Notes that the store has to be told of the element.</summary>
-        public void MarkDirty()
+        public void MarkDirty(ElementMarks besides = ElementMarks.None)
         {
-            Marks |= ElementMarks.Dirty;
-            Leaf?.Mark(_at, Marks);
+            if (_holder is ElementLeaf leaf)
+            {
+                leaf.Mark(_at, leaf.MarksAt(_at) | ElementMarks.Dirty | besides);
+            }
+            else
+            {
+                Rows.MarkerOf(_at) |= (byte)(ElementMarks.Dirty | besides);
+            }
         }
 
         public Position Next()

@@ -8,12 +8,12 @@ namespace Marekvs.Storage.Engine;
 /// The row form of a small collection, which is changed in place: a slotted page of <see cref="PackedElements"/>. It lies in the
 /// off-heap block of its key, or in an array.
 /// <code>
-/// stamp u64 | origin u32 | count u16 | end u16 | bytes in use u16 | elements, as they were added | free | place of each u16, in suffix order
+/// stamp u64 | origin u32 | count u16 | end u16 | bytes in use u16 | elements, as they were added | free | place of each u16, in descending suffix order
 /// </code>
 /// </summary>
 /// <remarks>Elements are only appended, and a full page is copied instead of compacted. So a span of an old value stays valid until the
 /// call ends.</remarks>
-internal sealed class ElementRows
+internal sealed unsafe class ElementRows
 {
     /// <summary>The largest page. With the header of its key it fits into a block.</summary>
     public const int BytesMax = BlockSlabs.BlockBytesMax - 1024;
@@ -26,11 +26,14 @@ internal sealed class ElementRows
 
     private byte[] _array = [];
     private byte[]? _spare;
-    private BlockSlabs? _blocks;
+    private byte* _start;
     private (uint Block, int Start, int Length) _region;
     private int _end = HeaderBytes;
     private int _used;
     private bool _isFetched;
+
+    // Where the last search ended; -1 before the first.
+    private int _searched = -1;
 
     public int Count { get; private set; }
 
@@ -48,29 +51,37 @@ internal sealed class ElementRows
     /// <summary>Where the page lies, if that is in a block.</summary>
     public (uint Block, int Start, int Length) Region => _region;
 
-    public Span<byte> Page => _region.Block == 0 ? _array : _blocks!.At(_region.Block).Slice(_region.Start, _region.Length);
+    /// <remarks>A page in a block is used only until that block is freed or moved.</remarks>
+    public Span<byte> Page
+    {
+        [MethodImpl(MethodImplOptions.AggressiveInlining)]
+        get => _region.Block == 0 ? _array : new Span<byte>(_start, _region.Length);
+    }
 
     /// <summary>Empties it.</summary>
     /// <param name="spare">An array of <see cref="BytesMax"/> that it may use until <see cref="Detach"/>.</param>
     public void Reset(byte[]? spare)
     {
-        (_region, Count, _end, _used, _isFetched) = (default, 0, HeaderBytes, 0, false);
-        (_array, _spare) = ([], spare);
+        (_region, Count, _end, _used, _isFetched, _searched) = (default, 0, HeaderBytes, 0, false, -1);
+        if (_array.Length > 0 || _spare != spare)
+        {
+            (_array, _spare) = ([], spare);
+        }
     }
 
     /// <summary>Works on the page in a block from now on.</summary>
     public void Open(BlockSlabs blocks, uint block, int start, int length)
     {
-        (_blocks, _region) = (blocks, (block, start, length));
-        Span<byte> page = Page;
+        Span<byte> page = blocks.At(block).Slice(start, length);
+        _region = (block, start, length);
+        _start = (byte*)Unsafe.AsPointer(ref page[0]);
         Span<ushort> counters = CountersIn(page);
         (Count, _end, _used) = (counters[0], counters[1], counters[2]);
 
         // Nearly every command reads the first and the last element, and most writes append.
-        Span<ushort> places = PlacesIn(page);
-        CacheLines.Fetch(page.Slice(places[0], 1));
-        CacheLines.Fetch(page.Slice(places[^1], 1));
-        CacheLines.Fetch(page.Slice(_end, 1));
+        CacheLines.Fetch(_start + PlaceIn(page, 0), lines: 1);
+        CacheLines.Fetch(_start + PlaceIn(page, Count - 1), lines: 1);
+        CacheLines.Fetch(_start + _end, lines: 1);
     }
 
     /// <summary>Moves the page out of a block or the spare array, into an array of its own.</summary>
@@ -85,47 +96,62 @@ internal sealed class ElementRows
 
     /// <summary>Where an element begins in the <see cref="Page"/>.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    public int PlaceOf(int row) => PlacesIn(Page)[row];
+    public int PlaceOf(int row) => PlaceIn(Page, row);
 
-    public ReadOnlySpan<byte> SuffixAt(int row)
+    /// <summary>The first byte of an element, which has its marks.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public ref byte MarkerOf(int row)
     {
         Span<byte> page = Page;
-        return PackedElements.SuffixAt(page, PlacesIn(page)[row]);
+        return ref page[PlaceIn(page, row)];
     }
 
+    public ReadOnlySpan<byte> SuffixAt(int row) => SuffixIn(Page, row);
+
     /// <returns>The row of a suffix, or the complement of the row that would follow it.</returns>
+    [MethodImpl(MethodImplOptions.NoInlining)]
     public int Search(ReadOnlySpan<byte> suffix)
     {
+        // A write often follows a read of its element, and queues change at their ends. So the first steps go there.
         Span<byte> page = Page;
-        Span<ushort> places = PlacesIn(page);
-
-        // Queues change at their ends.
-        (int low, int high) = (0, places.Length - 1);
-        for (int step = 0; low <= high; step++)
+        (int low, int high) = (0, Count - 1);
+        int middle = _searched < 0 ? high : Math.Min(_searched, high);
+        for (bool isFirst = true; low <= high; isFirst = false)
         {
-            if (step == 2 && !_isFetched)
-            {
-                CacheLines.Fetch(page[..Math.Min(_end, FetchedBytesMax)]);
-                _isFetched = true;
-            }
-
-            int middle = step == 0 ? high : step == 1 ? low : (low + high) >>> 1;
-            int order = suffix.SequenceCompareTo(PackedElements.SuffixAt(page, places[middle]));
+            int order = PackedElements.Compare(suffix, SuffixIn(page, middle));
             if (order == 0)
             {
-                return middle;
+                return _searched = middle;
             }
 
             (low, high) = order < 0 ? (low, middle - 1) : (middle + 1, high);
+            middle = !isFirst ? (low + high) >>> 1 : order < 0 && _searched >= 0 ? high : low;
+            if (!isFirst && !_isFetched && low <= high)
+            {
+                Fetch(page);
+            }
         }
 
-        return ~low;
+        return ~(_searched = low);
     }
 
     /// <summary>The row behind the last that has the same tag as a given one.</summary>
-    public int EndOfKindAt(int row) => SuffixAt(row)[0] is var tag && tag == SuffixAt(Count - 1)[0] ? Count
-        : Search([(byte)(tag + 1)]) is int found && found < 0 ? ~found
-        : found;
+    public int EndOfKindAt(int row, out byte tag)
+    {
+        Span<byte> page = Page;
+        tag = SuffixIn(page, row)[0];
+        (int low, int high) = (row + 1, Count - 1);
+        for (int middle = high; low <= high; middle = (low + high) >>> 1)
+        {
+            (low, high) = SuffixIn(page, middle)[0] == tag ? (middle + 1, high) : (low, middle - 1);
+            if (!_isFetched && low <= high)
+            {
+                Fetch(page);
+            }
+        }
+
+        return low;
+    }
 
     /// <returns>False if the record is too complex, or the page is full.</returns>
     public bool TryInsert(int row, ReadOnlySpan<byte> suffix, in RecordState state, ElementMarks marks)
@@ -137,8 +163,13 @@ internal sealed class ElementRows
 
         Count++;
         Span<ushort> places = PlacesIn(Page);
-        places.Slice(1, row).CopyTo(places);
-        places[row] = place;
+        int later = Count - 1 - row;
+        if (later > 0)
+        {
+            places.Slice(1, later).CopyTo(places);
+        }
+
+        places[later] = place;
         return true;
     }
 
@@ -151,7 +182,7 @@ internal sealed class ElementRows
         }
 
         Span<byte> page = Page;
-        ref ushort old = ref PlacesIn(page)[row];
+        ref ushort old = ref PlaceIn(page, row);
         _used -= PackedElements.Next(page, old) - old;
         old = place;
         return true;
@@ -161,8 +192,9 @@ internal sealed class ElementRows
     {
         Span<byte> page = Page;
         Span<ushort> places = PlacesIn(page);
-        _used -= PackedElements.Next(page, places[row]) - places[row];
-        places[..row].CopyTo(places[1..]);
+        int later = Count - 1 - row;
+        _used -= PackedElements.Next(page, places[later]) - places[later];
+        places[..later].CopyTo(places[1..]);
         Count--;
     }
 
@@ -174,8 +206,7 @@ internal sealed class ElementRows
     public void CopyTo(Span<byte> to)
     {
         Span<byte> page = Page;
-        Span<ushort> places = PlacesIn(to);
-        PlacesIn(page).CopyTo(places);
+        PlacesIn(page).CopyTo(PlacesIn(to));
         if (_end == HeaderBytes + _used && Count > 0)
         {
             page[.._end].CopyTo(to);
@@ -184,8 +215,9 @@ internal sealed class ElementRows
         {
             (Count > 0 ? page[..CountersAt] : PackedElements.Empty).CopyTo(to);
             int end = HeaderBytes;
-            foreach (ref ushort place in places)
+            for (int row = 0; row < Count; row++)
             {
+                ref ushort place = ref PlaceIn(to, row);
                 ReadOnlySpan<byte> element = page[place..PackedElements.Next(page, place)];
                 element.CopyTo(to[end..]);
                 (place, end) = ((ushort)end, end + element.Length);
@@ -199,6 +231,23 @@ internal sealed class ElementRows
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private Span<ushort> PlacesIn(Span<byte> page) => MemoryMarshal.Cast<byte, ushort>(page[^(Count * sizeof(ushort))..]);
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private ref ushort PlaceIn(Span<byte> page, int row)
+    {
+        Invariant.That((uint)row < (uint)Count, "a row is in its page");
+        return ref Unsafe.As<byte, ushort>(ref page[page.Length - ((row + 1) * sizeof(ushort))]);
+    }
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private ReadOnlySpan<byte> SuffixIn(Span<byte> page, int row) => PackedElements.SuffixAt(page, PlaceIn(page, row));
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private void Fetch(Span<byte> page)
+    {
+        CacheLines.Fetch(page[..Math.Min(_end, FetchedBytesMax)]);
+        _isFetched = true;
+    }
 
     private void WriteCounters(Span<byte> page, int end)
     {
@@ -237,6 +286,7 @@ internal sealed class ElementRows
         return true;
     }
 
+    [MethodImpl(MethodImplOptions.NoInlining)]
     private byte[] MoveTo(byte[] array)
     {
         CopyTo(array);

@@ -211,30 +211,14 @@ internal sealed partial class ElementTree
     /// <summary>Makes rows or a tree of a view.</summary>
     public void Expand()
     {
-        if (_view is not { } bundle)
+        if (_view is { } bundle)
         {
-            return;
+            Expand(bundle);
         }
-
-        (_view, Count) = (null, 0);
-        try
-        {
-            for (int row = 0; row < bundle.Count; row++)
-            {
-                Append(bundle.SuffixAt(row), bundle.BorrowStateAt(row), ElementMarks.None);
-            }
-        }
-        catch (OutOfMemoryException)
-        {
-            Reset(spare: null);
-            Open(bundle);
-            throw;
-        }
-
-        NoteBundleBytes(bundle.Bundle.Length);
     }
 
     /// <summary>Makes a tree of rows or a view.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
     public void Unpack()
     {
         Expand();
@@ -367,8 +351,8 @@ internal sealed partial class ElementTree
     {
         for (int row = 0, end; row < Count; row = end)
         {
-            end = _view?.EndOfKindAt(row) ?? Rows.EndOfKindAt(row);
-            counts.Add(Flat(row).Tag, end - row);
+            end = _view is null ? Rows.EndOfKindAt(row, out byte tag) : _view.EndOfKindAt(row, out tag);
+            counts.Add(tag, end - row);
         }
     }
 
@@ -473,6 +457,7 @@ internal sealed partial class ElementTree
         return new Position((ElementLeaf)node, 0).Settle();
     }
 
+    [MethodImpl(MethodImplOptions.NoInlining)]
     private static Position Descend(ElementNode node, ReadOnlySpan<byte> suffix)
     {
         UInt128 number = ElementNode.NumberOf(suffix);
@@ -506,6 +491,36 @@ internal sealed partial class ElementTree
     private Position Flat(int row) => _view is null ? new Position(Rows, row) : new Position(_view, row);
 
     private Position PositionAt(int row) => row < Count ? Flat(row) : default;
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private void Expand(BundleReader bundle)
+    {
+        (_view, Count) = (null, 0);
+        try
+        {
+            for (int row = 0; row < bundle.Count; row++)
+            {
+                ReadOnlySpan<byte> suffix = bundle.SuffixAt(row);
+                RecordState state = bundle.BorrowStateAt(row);
+                if (_root is null && Rows.TryInsert(row, suffix, state, ElementMarks.None))
+                {
+                    Count++;
+                }
+                else
+                {
+                    Append(suffix, state, ElementMarks.None);
+                }
+            }
+        }
+        catch (OutOfMemoryException)
+        {
+            Reset(spare: null);
+            Open(bundle);
+            throw;
+        }
+
+        NoteBundleBytes(bundle.Bundle.Length);
+    }
 
     /// <summary>Adds an element behind all others.</summary>
     private void Append(ReadOnlySpan<byte> suffix, in RecordState state, ElementMarks marks) =>

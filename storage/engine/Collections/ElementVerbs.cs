@@ -83,36 +83,7 @@ internal sealed class ElementVerbs(
         }
 
         ElementTree.Position at = Find(entry, suffix);
-        if (TryOverwrite(entry, kind, element, at, payload, options))
-        {
-            return false;
-        }
-
-        RecordState old = GetForWrite(entry, kind, element, suffix, ref at, isReplaced: true);
-        long deadline = old.DeadlineAfter(options);
-        if (options.IfChanged && entry.Elements?.Hidden is null && deltas.IsUnchanged(entry, kind, old, payload, deadline))
-        {
-            return false;
-        }
-
-        deltas.RenewStamp(old);
-        payload = MergedPayloads.Over(kind, old, payload, _merged);
-        bool added = !old.IsVisible;
-        RecordState state;
-        if (deltas.IsPlain(old, options))
-        {
-            Stamp inserted = deltas.TakeInserted(entry, kind, old);
-            deltas.PutPlain(entry, kind, element, payload, deadline, inserted);
-            state = deltas.Plain(deadline, inserted);
-            effects.Payloads.Fill(ref state, suffix, payload);
-        }
-        else
-        {
-            state = deltas.Put(entry, kind, element, old, payload, options, deadline);
-        }
-
-        effects.SetElement(entry, suffix, at, old, state);
-        return added;
+        return !(at.IsValid && TryOverwrite(entry, kind, element, suffix, at, payload, options)) && PutAt(entry, kind, element, suffix, at, payload, options);
     }
 
     public void Increment(KeyEntry entry, RecordKind kind, ReadOnlySpan<byte> element, CounterSum amount)
@@ -123,7 +94,7 @@ internal sealed class ElementVerbs(
         deltas.RenewStamp(old);
         RecordState counted = deltas.Increment(entry, kind, element, old, amount);
         bool isOverwritten = old.IsCounter && counted.IsCounter && at.IsPacked && kind.Index is null &&
-            effects.TryOverwriteElement(entry, suffix, at, counted, default);
+            effects.TryOverwriteElement(entry, suffix, at, old, default, counted, default);
         if (!isOverwritten)
         {
             effects.SetElement(entry, suffix, at, old, counted);
@@ -210,6 +181,7 @@ internal sealed class ElementVerbs(
 
     /// <summary>Deletes the collection, with the hidden elements that cursors skip.</summary>
     /// <returns>The vector of the delete.</returns>
+    [MethodImpl(MethodImplOptions.NoInlining)]
     public VersionVector Clear(KeyEntry entry, bool isTrim = false) => deletes.Delete(
         entry, entry.IsDamaged ? [] : entry.Elements!.MayHide ? ranges.ElementsOf(entry) : ElementsOf(entry), isTrim);
 
@@ -471,16 +443,55 @@ internal sealed class ElementVerbs(
         return _cursors.Open(elements, tag, first, reverse);
     }
 
-    /// <summary>The way of a value that takes the place of one about as long: nothing is allocated.</summary>
-    private bool TryOverwrite(
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private bool PutAt(
         KeyEntry entry,
         RecordKind kind,
         ReadOnlySpan<byte> element,
+        ReadOnlySpan<byte> suffix,
         ElementTree.Position at,
         ReadOnlySpan<byte> payload,
         in PutOptions options)
     {
-        if (at is not { IsValid: true, IsPacked: true } || AreValuesRead || kind is not { Merge: null, Index: null } ||
+        RecordState old = GetForWrite(entry, kind, element, suffix, ref at, isReplaced: true);
+        long deadline = old.DeadlineAfter(options);
+        if (options.IfChanged && entry.Elements?.Hidden is null && deltas.IsUnchanged(entry, kind, old, payload, deadline))
+        {
+            return false;
+        }
+
+        deltas.RenewStamp(old);
+        payload = MergedPayloads.Over(kind, old, payload, _merged);
+        bool added = !old.IsVisible;
+        RecordState state;
+        if (deltas.IsPlain(old, options))
+        {
+            Stamp inserted = deltas.TakeInserted(entry, kind, old);
+            deltas.PutPlain(entry, kind, element, payload, deadline, inserted);
+            state = deltas.Plain(deadline, inserted);
+            effects.Payloads.Fill(ref state, suffix, payload);
+        }
+        else
+        {
+            state = deltas.Put(entry, kind, element, old, payload, options, deadline);
+        }
+
+        effects.SetElement(entry, suffix, at, old, state);
+        return added;
+    }
+
+    /// <summary>The way of a value that takes the place of one about as long: nothing is allocated.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private bool TryOverwrite(
+        KeyEntry entry,
+        RecordKind kind,
+        ReadOnlySpan<byte> element,
+        ReadOnlySpan<byte> suffix,
+        ElementTree.Position at,
+        ReadOnlySpan<byte> payload,
+        in PutOptions options)
+    {
+        if (!at.IsPacked || AreValuesRead || kind is not { Merge: null, Index: null } ||
             (options.Deadline != Cell.NoDeadline && !options.KeepDeadline))
         {
             return false;
@@ -495,7 +506,7 @@ internal sealed class ElementVerbs(
 
         deltas.RenewStamp(old);
         RecordState head = deltas.Plain(Cell.NoDeadline, deltas.TakeInserted(entry, kind, old));
-        if (!effects.TryOverwriteElement(entry, at.SuffixBytes, at, head, payload))
+        if (!effects.TryOverwriteElement(entry, suffix, at, old, value, head, payload))
         {
             return false;
         }
@@ -505,6 +516,7 @@ internal sealed class ElementVerbs(
     }
 
     /// <summary>Puts an element whose name nobody has used, so that nothing needs to be looked up.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
     private void PutNew(
         KeyEntry entry,
         RecordKind kind,
@@ -581,11 +593,19 @@ internal sealed class ElementVerbs(
         bool isReplaced)
     {
         RecordState old = effects.Payloads.Read(at);
-        if (!old.IsVisible || call.IsSeen(old))
-        {
-            return old;
-        }
+        return !old.IsVisible || call.IsSeen(old) ? old : EndExpired(entry, kind, element, suffix, ref at, old, isReplaced);
+    }
 
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private RecordState EndExpired(
+        KeyEntry entry,
+        RecordKind kind,
+        ReadOnlySpan<byte> element,
+        ReadOnlySpan<byte> suffix,
+        ref ElementTree.Position at,
+        in RecordState old,
+        bool isReplaced)
+    {
         RecordState removed = isReplaced || call.Expiry.MayPurge(entry, old)
             ? deltas.Remove(entry, kind, element, old)
             : old.Hiding(old.Life.End);
@@ -610,9 +630,10 @@ internal sealed class ElementVerbs(
                 call.Needs.Add(new ColdElement(entry, elements, elements.Generation, suffix.ToArray()));
             }
         }
-        else if ((at.Marks & ElementMarks.Used) == 0)
+        else
         {
-            at.Marks |= ElementMarks.Used;
+            // Only a tree unloads single elements.
+            at.Leaf?.MarksAt(at.Index) |= ElementMarks.Used;
         }
 
         return at;

@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.Numerics;
 using System.Runtime.CompilerServices;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
@@ -32,7 +31,6 @@ internal static class PackedElements
 
     private const int StampBytes = sizeof(ulong);
     private const int HeaderBytes = StampBytes + sizeof(uint);
-    private const int VarintBytesMax = 10;
 
     private const int MarkBits = 0x0F;
     private const int FormBits = 0x30;
@@ -51,25 +49,38 @@ internal static class PackedElements
 
     /// <summary>Whether a record is simple enough: one live dot without a deadline, a counter of one
     /// origin, or derived.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static bool CanHold(ReadOnlySpan<byte> suffix, in RecordState state) =>
-        state.Cell is null && !state.IsEmpty && state.Deadline == Cell.NoDeadline &&
-        (IsDerived(state) || state.Stamp != Stamp.Zero) &&
+        state is { Cell: null, IsEmpty: false, HasDeadline: false } && (state.Stamp.Value != 0 || IsDerived(state)) &&
         suffix.Length + Math.Max(0, state.Length) <= ElementBytesMax;
 
     /// <summary>Where the element behind another is, or the end.</summary>
     public static int Next(ReadOnlySpan<byte> block, int at) => Read(block, at).End;
 
     /// <summary>The suffix of an element.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static ReadOnlySpan<byte> SuffixAt(ReadOnlySpan<byte> block, int at)
     {
         Frame frame = Read(block, at);
         return block[frame.Suffix..frame.Content];
     }
 
-    public static ElementMarks MarksAt(ReadOnlySpan<byte> block, int at) => (ElementMarks)(block[at] & MarkBits);
+    /// <summary>The first word of a suffix, padded with zeros. Suffixes whose prefixes differ are in the order of these.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public static ulong PrefixOf(ReadOnlySpan<byte> suffix) =>
+        BinaryPrimitives.TryReadUInt64BigEndian(suffix, out ulong word) ? word : (ulong)(ElementNode.NumberOf(suffix) >> 64);
 
-    public static void SetMarks(Span<byte> block, int at, ElementMarks marks) =>
-        block[at] = (byte)((block[at] & ~MarkBits) | (byte)marks);
+    /// <summary>Orders two suffixes. Most differ in their first word.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public static int Compare(ReadOnlySpan<byte> left, ReadOnlySpan<byte> right) =>
+        BinaryPrimitives.TryReadUInt64BigEndian(left, out ulong first) && BinaryPrimitives.TryReadUInt64BigEndian(right, out ulong second) && first != second
+            ? (first < second ? -1 : 1)
+            : left.SequenceCompareTo(right);
+
+    /// <summary>The marks in the first byte of an element.</summary>
+    public static ElementMarks MarksIn(byte first) => (ElementMarks)(first & MarkBits);
+
+    public static void SetMarks(ref byte first, ElementMarks marks) => first = (byte)((first & ~MarkBits) | (byte)marks);
 
     /// <summary>What an element has besides its suffix.</summary>
     public static ReadOnlySpan<byte> ContentAt(ReadOnlySpan<byte> block, int at)
@@ -96,21 +107,15 @@ internal static class PackedElements
     [MethodImpl(MethodImplOptions.NoInlining)]
     public static RecordState HeadAt(ReadOnlySpan<byte> block, int at, out ReadOnlySpan<byte> payload)
     {
-        Form form = Open(block, at, out Dot dot, out Stamp generation, out ReadOnlySpan<byte> content);
-        payload = form == Form.Counter ? default : content;
-        return form == Form.Counter
-            ? ReadCounter(dot, generation, content)
-            : new RecordState { Payload = [], Stamp = dot.Stamp, Origin = dot.Origin, Generation = generation };
+        var element = new Element(block, at);
+        payload = element.Payload;
+        return element.Head;
     }
 
     /// <summary>The <see cref="RecordState.Inserted"/> of an element.</summary>
-    public static Stamp InsertedAt(ReadOnlySpan<byte> block, int at)
-    {
-        Open(block, at, out Dot dot, out Stamp generation, out _);
-        return generation == Stamp.Zero ? dot.Stamp : generation;
-    }
+    public static Stamp InsertedAt(ReadOnlySpan<byte> block, int at) => new Element(block, at).Inserted;
 
-    /// <summary>Writes a record into the place of another of its origin, if it fills that.</summary>
+    /// <summary>Writes a record into the place of another of its form, if it fills that.</summary>
     /// <param name="block">The block.</param>
     /// <param name="at">Where the element is.</param>
     /// <param name="head">The record, with an empty payload.</param>
@@ -118,67 +123,55 @@ internal static class PackedElements
     /// <returns>False when nothing was written.</returns>
     public static bool TryOverwrite(Span<byte> block, int at, in RecordState head, ReadOnlySpan<byte> payload)
     {
-        Form form = Open(block, at, out Dot dot, out _, out _);
-        if (form != FormOf(head) || dot.Origin != head.Origin)
+        (Frame frame, Form form, Dot based) = (Read(block, at), FormOf(head), BaseOf(block));
+        bool isForeign = head.Origin != based.Origin;
+        if ((block[at] & (FormBits | ForeignBit)) != ((int)form | (isForeign ? ForeignBit : 0)))
         {
             return false;
         }
 
-        ulong based = BinaryPrimitives.ReadUInt64LittleEndian(block);
-        Span<byte> facts = stackalloc byte[2 * VarintBytesMax];
-        int factsLength = 0;
-        WriteNumbers(facts, ref factsLength, form, based, head);
-        Frame frame = Read(block, at);
-        int originLength = (block[at] & ForeignBit) != 0 ? sizeof(uint) : 0;
-        int room = frame.End - frame.Content - originLength - factsLength - payload.Length;
-        Span<byte> distance = stackalloc byte[VarintBytesMax];
-        int length = 0;
-        WriteSigned(distance, ref length, (long)(head.Stamp.Value - based));
-        if (length > room || room > VarintBytesMax)
+        int spare = frame.End - frame.Content - SizeOfContent(based, form, head) - payload.Length;
+        long distance = (long)(head.Stamp.Value - based.Stamp.Value);
+        if (spare < 0 || Varints.SizeOfSigned(distance) + spare > Varints.BytesMax)
         {
             return false;
         }
 
-        while (length < room)
+        at = frame.Content;
+        Varints.WriteSigned(block, ref at, distance);
+        for (; spare > 0; spare--)
         {
             // What is left over is filled with zeros that say nothing.
-            distance[length - 1] |= 0x80;
-            distance[length++] = 0;
+            block[at - 1] |= 0x80;
+            block[at++] = 0;
         }
 
-        Span<byte> rest = block[frame.Content..];
-        Append(ref rest, distance[..length]);
-        if (originLength > 0)
-        {
-            // The distance may have another length than before.
-            BinaryPrimitives.WriteUInt32LittleEndian(rest, head.Origin.Value);
-            rest = rest[originLength..];
-        }
-
-        Append(ref rest, facts[..factsLength]);
-        Append(ref rest, payload);
+        WriteRest(block, at, based, form, head, payload);
         return true;
     }
 
     /// <summary>What a reader is shown of an element; the payload lies in the block.</summary>
     public static ElementValue ValueAt(ReadOnlySpan<byte> block, int at)
     {
-        Form form = Open(block, at, out Dot dot, out Stamp generation, out ReadOnlySpan<byte> content);
-        return form == Form.Counter
-            ? ReadCounter(dot, generation, content).ToValue()
-            : new ElementValue(content, hasCounter: false, default, Cell.NoDeadline, dot);
+        var element = new Element(block, at);
+        return ValueOf(element.Payload, element.Dot, element.IsCounter, element.Total);
     }
+
+    /// <summary>The same from the parts of an <see cref="Element"/>.</summary>
+    public static ElementValue ValueOf(ReadOnlySpan<byte> payload, Dot dot, bool isCounter, long total) =>
+        new(payload, isCounter, new CounterSum((Int128)total), Cell.NoDeadline, isCounter ? default : dot);
 
     /// <summary>Encodes the record of an element as the store has it.</summary>
     public static void WriteRecord(ReadOnlySpan<byte> block, int at, RecordWriter writer)
     {
-        if (Open(block, at, out Dot dot, out Stamp generation, out ReadOnlySpan<byte> content) == Form.Counter)
+        var element = new Element(block, at);
+        if (element.IsCounter)
         {
-            ReadCounter(dot, generation, content).Write(writer);
+            element.Head.Write(writer);
         }
         else
         {
-            CellCodec.WriteSimple(writer, dot, Cell.NoDeadline, content, generation);
+            CellCodec.WriteSimple(writer, element.Dot, Cell.NoDeadline, element.Payload, element.Generation);
         }
     }
 
@@ -191,102 +184,103 @@ internal static class PackedElements
 
     /// <summary>An upper bound of <see cref="SizeOf(ReadOnlySpan{byte}, ReadOnlySpan{byte}, in RecordState)"/> for any block.</summary>
     public static int SizeAtMost(ReadOnlySpan<byte> suffix, in RecordState state) =>
-        5 + suffix.Length + sizeof(uint) + (2 * VarintBytesMax) + (state.IsCounter ? VarintBytesMax : state.Length);
+        5 + suffix.Length + sizeof(uint) + (2 * Varints.BytesMax) + (state.IsCounter ? Varints.BytesMax : state.Length);
 
     /// <summary>What an element would take in a block.</summary>
     public static int SizeOf(ReadOnlySpan<byte> block, ReadOnlySpan<byte> suffix, in RecordState state) =>
-        SizeOf(suffix, SizeOfContent(BaseFor(block, state), state));
+        SizeOf(suffix, SizeOfContent(BaseFor(block, state), FormOf(state), state));
 
     public static int SizeOf(ReadOnlySpan<byte> suffix, int contentLength) =>
-        1 + SizeOfVarint((ulong)suffix.Length) + SizeOfVarint((ulong)contentLength) + suffix.Length + contentLength;
+        1 + Varints.SizeOf((uint)suffix.Length) + Varints.SizeOf((uint)contentLength) + suffix.Length + contentLength;
 
     /// <summary>Writes an element whose content only its leaf can read; see <see cref="EncodedElements"/>.</summary>
     public static void PutContent(Span<byte> block, int at, ReadOnlySpan<byte> suffix, ReadOnlySpan<byte> content)
     {
-        WriteFrame(block, ref at, (byte)Form.Derived, suffix, content.Length);
-        content.CopyTo(block[at..]);
+        content.CopyTo(block[WriteFrame(block, at, (byte)Form.Derived, suffix, content.Length)..]);
     }
 
     /// <summary>Writes an element to where a block has room for it.</summary>
     /// <returns>Where it ends.</returns>
+    [MethodImpl(MethodImplOptions.NoInlining)]
     public static int Put(Span<byte> block, int at, ReadOnlySpan<byte> suffix, in RecordState state, ElementMarks marks)
     {
+        Form form = FormOf(state);
+        if (form == Form.Derived)
+        {
+            return WriteFrame(block, at, (byte)marks, suffix, contentLength: 0);
+        }
+
         Dot based = BaseFor(block, state);
         BinaryPrimitives.WriteUInt64LittleEndian(block, based.Stamp.Value);
         BinaryPrimitives.WriteUInt32LittleEndian(block[StampBytes..], based.Origin.Value);
-        Form form = FormOf(state);
-        bool isForeign = form != Form.Derived && state.Origin != based.Origin;
-        WriteFrame(block, ref at, (byte)((byte)marks | (byte)form | (isForeign ? ForeignBit : 0)), suffix, SizeOfContent(based, state));
-        if (form == Form.Derived)
-        {
-            return at;
-        }
+        int foreign = state.Origin != based.Origin ? ForeignBit : 0;
+        at = WriteFrame(block, at, (byte)((int)marks | (int)form | foreign), suffix, SizeOfContent(based, form, state));
+        Varints.WriteSigned(block, ref at, (long)(state.Stamp.Value - based.Stamp.Value));
+        return WriteRest(block, at, based, form, state, form == Form.Counter ? default : state.Payload.AsSpan(0, state.Length));
+    }
 
-        WriteSigned(block, ref at, (long)(state.Stamp.Value - based.Stamp.Value));
-        if (isForeign)
+    /// <returns>Where the element's content begins.</returns>
+    private static int WriteFrame(Span<byte> block, int at, byte marks, ReadOnlySpan<byte> suffix, int contentLength)
+    {
+        block[at++] = marks;
+        Varints.Write(block, ref at, (uint)suffix.Length);
+        Varints.Write(block, ref at, (uint)contentLength);
+        suffix.CopyTo(block[at..]);
+        return at + suffix.Length;
+    }
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static Form FormOf(in RecordState state) =>
+        state.IsCounter ? Form.Counter : state.Generation.Value != 0 ? Form.Ordered : IsDerived(state) ? Form.Derived : Form.Value;
+
+    /// <summary>Writes what follows an element's timestamp.</summary>
+    /// <returns>Where the element ends.</returns>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static int WriteRest(Span<byte> block, int at, Dot based, Form form, in RecordState state, ReadOnlySpan<byte> payload)
+    {
+        if (state.Origin != based.Origin)
         {
             BinaryPrimitives.WriteUInt32LittleEndian(block[at..], state.Origin.Value);
             at += sizeof(uint);
         }
 
-        WriteNumbers(block, ref at, form, based.Stamp.Value, state);
-        state.Visible.CopyTo(block[at..]);
-        return at + state.Visible.Length;
-    }
-
-    /// <summary>Writes what precedes an element's content.</summary>
-    private static void WriteFrame(Span<byte> block, ref int at, byte marks, ReadOnlySpan<byte> suffix, int contentLength)
-    {
-        block[at++] = marks;
-        WriteVarint(block, ref at, (ulong)suffix.Length);
-        WriteVarint(block, ref at, (ulong)contentLength);
-        suffix.CopyTo(block[at..]);
-        at += suffix.Length;
-    }
-
-    private static Form FormOf(in RecordState state) =>
-        state.IsCounter ? Form.Counter : state.Generation != Stamp.Zero ? Form.Ordered : IsDerived(state) ? Form.Derived : Form.Value;
-
-    /// <summary>Writes what lies between the dot and the payload.</summary>
-    private static void WriteNumbers(Span<byte> to, ref int at, Form form, ulong based, in RecordState state)
-    {
         if (form >= Form.Counter)
         {
-            WriteSigned(to, ref at, (long)(state.Generation.Value - based));
+            Varints.WriteSigned(block, ref at, (long)(state.Generation.Value - based.Stamp.Value));
         }
 
         if (form == Form.Counter)
         {
-            WriteSigned(to, ref at, state.Total);
+            Varints.WriteSigned(block, ref at, state.Total);
         }
+
+        payload.CopyTo(block[at..]);
+        return at + payload.Length;
     }
 
-    /// <summary>The dot of a block once it holds a record.</summary>
-    private static Dot BaseFor(ReadOnlySpan<byte> block, in RecordState state) =>
-        BinaryPrimitives.ReadUInt64LittleEndian(block) is not 0 and ulong stamp
-            ? new Dot(new Stamp(stamp), new Origin(BinaryPrimitives.ReadUInt32LittleEndian(block[StampBytes..])))
-            : state.Dot;
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static Dot BaseOf(ReadOnlySpan<byte> block) =>
+        new(new Stamp(BinaryPrimitives.ReadUInt64LittleEndian(block)), new Origin(BinaryPrimitives.ReadUInt32LittleEndian(block[StampBytes..])));
 
-    private static int SizeOfContent(Dot based, in RecordState state)
+    /// <summary>The dot of a block once it holds a record.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static Dot BaseFor(ReadOnlySpan<byte> block, in RecordState state) => BaseOf(block) is { Stamp.Value: not 0 } based ? based : state.Dot;
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static int SizeOfContent(Dot based, Form form, in RecordState state)
     {
-        if (FormOf(state) == Form.Derived)
+        if (form == Form.Derived)
         {
             return 0;
         }
 
-        int dot = SizeOfSigned((long)(state.Stamp.Value - based.Stamp.Value)) +
-            (state.Origin == based.Origin ? 0 : sizeof(uint));
-        int generation = FormOf(state) >= Form.Counter ? SizeOfSigned((long)(state.Generation.Value - based.Stamp.Value)) : 0;
-        return dot + generation + (state.IsCounter ? SizeOfSigned(state.Total) : state.Length);
+        int dot = Varints.SizeOfSigned((long)(state.Stamp.Value - based.Stamp.Value)) + (state.Origin == based.Origin ? 0 : sizeof(uint));
+        int generation = form >= Form.Counter ? Varints.SizeOfSigned((long)(state.Generation.Value - based.Stamp.Value)) : 0;
+        return dot + generation + (form == Form.Counter ? Varints.SizeOfSigned(state.Total) : state.Length);
     }
 
-    public static int SizeOfSigned(long value) => SizeOfVarint(ZigZag(value));
-
-    private static int SizeOfVarint(ulong value) => (BitOperations.Log2(value) / 7) + 1;
-
-    private static ulong ZigZag(long value) => (ulong)((value << 1) ^ (value >> 63));
-
-    private static bool IsDerived(in RecordState state) => state is { Length: 0 } && state.Dot == default;
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static bool IsDerived(in RecordState state) => state is { Length: 0, Stamp.Value: 0, Origin.Value: 0 };
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static Frame Read(ReadOnlySpan<byte> block, int at)
@@ -297,90 +291,62 @@ internal static class PackedElements
             : ReadLong(block, at);
     }
 
+    [MethodImpl(MethodImplOptions.NoInlining)]
     private static Frame ReadLong(ReadOnlySpan<byte> block, int at)
     {
         int suffix = at + 1;
-        int suffixLength = (int)ReadVarint(block, ref suffix);
-        int contentLength = (int)ReadVarint(block, ref suffix);
+        int suffixLength = (int)Varints.Read(block, ref suffix);
+        int contentLength = (int)Varints.Read(block, ref suffix);
         int content = suffix + suffixLength;
         return new Frame(suffix, content, content + contentLength);
     }
 
-    private static Form Open(ReadOnlySpan<byte> block, int at, out Dot dot, out Stamp generation, out ReadOnlySpan<byte> content)
+    /// <summary>An element in a block, decoded.</summary>
+    public readonly ref struct Element
     {
-        Frame frame = Read(block, at);
-        content = block[frame.Content..frame.End];
-        var form = (Form)(block[at] & FormBits);
-        if (form == Form.Derived)
+        public readonly ReadOnlySpan<byte> Suffix;
+        public readonly ReadOnlySpan<byte> Payload;
+        public readonly Dot Dot;
+        public readonly Stamp Generation;
+        public readonly long Total;
+        public readonly bool IsCounter;
+
+        [MethodImpl(MethodImplOptions.AggressiveInlining)]
+        public Element(ReadOnlySpan<byte> block, int at)
         {
-            (dot, generation) = (default, default);
-            return form;
-        }
-
-        int read = 0;
-        var stamp = new Stamp(BinaryPrimitives.ReadUInt64LittleEndian(block) + (ulong)ReadSigned(content, ref read));
-        uint origin = BinaryPrimitives.ReadUInt32LittleEndian(block[StampBytes..]);
-        if ((block[at] & ForeignBit) != 0)
-        {
-            origin = BinaryPrimitives.ReadUInt32LittleEndian(content[read..]);
-            read += sizeof(uint);
-        }
-
-        dot = new Dot(stamp, new Origin(origin));
-        generation = form >= Form.Counter
-            ? new Stamp(BinaryPrimitives.ReadUInt64LittleEndian(block) + (ulong)ReadSigned(content, ref read))
-            : default;
-        content = content[read..];
-        return form;
-    }
-
-    private static RecordState ReadCounter(Dot dot, Stamp generation, ReadOnlySpan<byte> content)
-    {
-        int read = 0;
-        return RecordState.Counter(dot, generation, ReadSigned(content, ref read));
-    }
-
-    private static void Append(ref Span<byte> to, scoped ReadOnlySpan<byte> bytes)
-    {
-        bytes.CopyTo(to);
-        to = to[bytes.Length..];
-    }
-
-    public static void WriteSigned(Span<byte> to, ref int at, long value) => WriteVarint(to, ref at, ZigZag(value));
-
-    public static long ReadSigned(ReadOnlySpan<byte> from, ref int at)
-    {
-        ulong value = ReadVarint(from, ref at);
-        return (long)(value >> 1) ^ -(long)(value & 1);
-    }
-
-    private static void WriteVarint(Span<byte> to, ref int at, ulong value)
-    {
-        for (; value > 0x7F; value >>= 7)
-        {
-            to[at++] = (byte)(value | 0x80);
-        }
-
-        to[at++] = (byte)value;
-    }
-
-    public static ulong ReadVarint(ReadOnlySpan<byte> from, ref int at)
-    {
-        ulong value = from[at++];
-        if (value <= 0x7F)
-        {
-            return value;
-        }
-
-        value &= 0x7F;
-        for (int shift = 7; ; shift += 7)
-        {
-            byte next = from[at++];
-            value |= (ulong)(next & 0x7F) << shift;
-            if (next <= 0x7F)
+            (Frame frame, int marks) = (Read(block, at), block[at]);
+            var form = (Form)(marks & FormBits);
+            Suffix = block[frame.Suffix..frame.Content];
+            if (form == Form.Derived)
             {
-                return value;
+                return;
             }
+
+            at = frame.Content;
+            (Stamp based, Origin origin) = BaseOf(block);
+            var stamp = new Stamp(based.Value + (ulong)Varints.ReadSigned(block, ref at));
+            if ((marks & ForeignBit) != 0)
+            {
+                origin = new Origin(BinaryPrimitives.ReadUInt32LittleEndian(block[at..]));
+                at += sizeof(uint);
+            }
+
+            (Dot, IsCounter) = (new Dot(stamp, origin), form == Form.Counter);
+            Generation = form >= Form.Counter ? new Stamp(based.Value + (ulong)Varints.ReadSigned(block, ref at)) : default;
+            Total = IsCounter ? Varints.ReadSigned(block, ref at) : 0;
+            Payload = block[at..frame.End];
+        }
+
+        /// <summary>See <see cref="RecordState.Inserted"/>.</summary>
+        public Stamp Inserted => Generation.Value == 0 ? Dot.Stamp : Generation;
+
+        /// <summary>Its record with an empty payload.</summary>
+        public RecordState Head
+        {
+            [MethodImpl(MethodImplOptions.AggressiveInlining)]
+            get => IsCounter
+                ? RecordState.Counter(Dot, Generation, Total)
+                : new RecordState { Payload = [], Stamp = Dot.Stamp, Origin = Dot.Origin, Generation = Generation };
         }
     }
 

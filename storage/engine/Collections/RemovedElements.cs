@@ -35,7 +35,7 @@ internal sealed class RemovedElements
             {
                 for (int at = 0, length; at < part.Length; at += length)
                 {
-                    length = (int)PackedElements.ReadVarint(part.Written, ref at);
+                    length = (int)Varints.Read(part.Written, ref at);
                     yield return part.WrittenMemory.Slice(at, length);
                 }
             }

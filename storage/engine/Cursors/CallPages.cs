@@ -24,8 +24,14 @@ internal sealed class CallPages(KeyspaceData data, ColdReader reader, ColdNeeds 
     public bool WantsFullPages => HasLoadedMuch || _ticket?.Supplies.ElementMisses >= MissesMax - 2;
 
     /// <summary>Another call begins.</summary>
-    public void Begin(CallTicket? ticket, bool isReading, bool runsCommands) =>
-        (_ticket, _isReading, _runsCommands) = (ticket, isReading, runsCommands);
+    public void Begin(CallTicket? ticket, bool isReading, bool runsCommands)
+    {
+        (_isReading, _runsCommands) = (isReading, runsCommands);
+        if (_ticket != ticket)
+        {
+            _ticket = ticket;
+        }
+    }
 
     /// <summary>The part of a paged collection that tells what the store has next from a bound on, or before it in
     /// reverse; noted as missing when the call does not have it.</summary>

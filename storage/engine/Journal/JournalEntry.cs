@@ -95,8 +95,20 @@ internal static class JournalEntry
 
         body.WriteByte(tag);
         body.WriteLength(element.Length);
-        body.WriteBytes(element);
-        return body.Length;
+        if (!element.IsEmpty)
+        {
+            body.WriteBytes(element);
+        }
+
+        return BeginDelta(body);
+    }
+
+    /// <summary>Leaves room for the length of a short delta, which then need not move.</summary>
+    /// <returns>A token for <see cref="EndRecord"/>.</returns>
+    public static int BeginDelta(RecordWriter body)
+    {
+        body.WriteByte(0);
+        return body.Length - 1;
     }
 
     /// <summary>Whether a record says what time it was for the writer of its entry.</summary>
@@ -110,17 +122,19 @@ internal static class JournalEntry
     /// <summary>Puts the length in front of the delta written since <see cref="BeginRecord"/>.</summary>
     public static void EndRecord(RecordWriter body, int token)
     {
-        int length = body.Length - token;
-        int width = length < 0x80 ? 1 : length < 0x4000 ? 2 : length < 0x20_0000 ? 3 : length < 0x1000_0000 ? 4 : 5;
-        body.Reserve(width);
-        Span<byte> tail = body.At(token, length + width);
-        tail[..length].CopyTo(tail[width..]);
-        uint rest = (uint)length;
-        for (int i = 0; i < width; i++)
+        int length = body.Length - token - 1;
+        if (length < 0x80)
         {
-            tail[i] = (byte)((rest & 0x7F) | (i < width - 1 ? 0x80u : 0));
-            rest >>= 7;
+            body.At(token, 1)[0] = (byte)length;
+            return;
         }
+
+        int width = Varints.SizeOf((uint)length);
+        body.Reserve(width - 1);
+        Span<byte> tail = body.At(token, width + length);
+        tail.Slice(1, length).CopyTo(tail[width..]);
+        int at = 0;
+        Varints.Write(tail, ref at, (uint)length);
     }
 
     /// <summary>Reads the records of an entry.</summary>

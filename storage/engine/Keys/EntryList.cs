@@ -27,7 +27,11 @@ internal sealed class EntryList
     public void Remove(KeyEntry entry)
     {
         KeyEntry last = _entries[--_count];
-        _entries[last.Position = entry.Position] = last;
+        if (last != entry)
+        {
+            _entries[last.Position = entry.Position] = last;
+        }
+
         _entries[_count] = null!;
     }
 }

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 
 namespace Marekvs.Storage.Engine;
@@ -36,11 +37,11 @@ internal readonly struct IndexPage
 
     public int Count
     {
-        get => MemoryMarshal.Read<ushort>(_bytes.AsSpan(CountAt));
-        private set => MemoryMarshal.Write(_bytes.AsSpan(CountAt), (ushort)value);
+        get => At<ushort>(CountAt);
+        private set => At<ushort>(CountAt) = (ushort)value;
     }
 
-    public int Capacity => MemoryMarshal.Read<ushort>(_bytes.AsSpan(CapacityAt));
+    public int Capacity => At<ushort>(CapacityAt);
 
     /// <summary>How many leading seeded bits the hashes have in common.</summary>
     public int Depth
@@ -62,14 +63,26 @@ internal readonly struct IndexPage
 
     public Span<uint> Places => MemoryMarshal.Cast<byte, uint>(_bytes.AsSpan(HeaderBytes + (2 * Capacity)));
 
-    public bool Has(int slot, SlotMarks any) => (Marks[slot] & any) != 0;
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public ref SlotMarks MarksAt(int slot) => ref At<SlotMarks>(HeaderBytes + Capacity + slot);
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public ref uint PlaceAt(int slot) => ref At<uint>(HeaderBytes + (2 * Capacity) + (slot * sizeof(uint)));
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public bool Has(int slot, SlotMarks any) => (MarksAt(slot) & any) != 0;
 
     /// <summary>The slot of an entry that is in the page.</summary>
     /// <param name="place">Its position among the entries.</param>
     /// <param name="hint">Where it probably is.</param>
     public int SlotOfEntry(uint place, int hint)
     {
-        int slot = hint < Count && Places[hint] == place && Has(hint, SlotMarks.Entry) ? hint : Places.IndexOf(place);
+        if (hint < Count && PlaceAt(hint) == place && Has(hint, SlotMarks.Entry))
+        {
+            return hint;
+        }
+
+        int slot = Places.IndexOf(place);
         return Has(slot, SlotMarks.Entry) ? slot : slot + 1 + Places[(slot + 1)..].IndexOf(place);
     }
 
@@ -80,15 +93,20 @@ internal readonly struct IndexPage
     public void Add(byte tag, SlotMarks marks, uint place)
     {
         int slot = Count++;
-        (_bytes[HeaderBytes + slot], Marks[slot], Places[slot]) = (tag, marks, place);
+        (_bytes[HeaderBytes + slot], MarksAt(slot), PlaceAt(slot)) = (tag, marks, place);
     }
 
     /// <summary>Removes a slot by moving the last one into it.</summary>
     public void RemoveAt(int slot)
     {
         int last = --Count;
-        (_bytes[HeaderBytes + slot], Marks[slot], Places[slot]) = (_bytes[HeaderBytes + last], Marks[last], Places[last]);
+        (_bytes[HeaderBytes + slot], MarksAt(slot), PlaceAt(slot)) = (_bytes[HeaderBytes + last], MarksAt(last), PlaceAt(last));
     }
 
-    public void CopySlot(int slot, IndexPage to) => to.Add(Tags[slot], Marks[slot], Places[slot]);
+    public void CopySlot(int slot, IndexPage to) => to.Add(Tags[slot], MarksAt(slot), PlaceAt(slot));
+
+    /// <summary>Every field is aligned, and so is the array's length, so one bounds check covers a whole field.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private ref T At<T>(int offset)
+        where T : unmanaged => ref Unsafe.As<byte, T>(ref _bytes[offset]);
 }

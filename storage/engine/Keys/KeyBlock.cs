@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Runtime.CompilerServices;
 using Marekvs.Abstractions.Crdt;
 
 namespace Marekvs.Storage.Engine;
@@ -7,7 +8,7 @@ namespace Marekvs.Storage.Engine;
 /// The layout of a packed key, in memory only.
 /// <code>
 /// block:     length up to the end of the content u16 | flags u8 | name length u8 | last used, unix seconds, u32
-///            | has rows 1 bit, deadline row 3, partition 12 | order of its type u8 | name
+///            | has rows 1 bit, hot 1, deadline row 2, partition 12 | order of its type u8 | name
 ///            | under flag 08: deadline i64 | under flag 20: written through, stamp u64 | content
 ///            | if the store has a row for another deadline: that deadline i64
 /// value:     stamp u64 | origin u32 | under flag 08: stamp of the deadline u64 | payload
@@ -28,8 +29,12 @@ internal sealed class KeyBlock(KeyTypeCatalog types)
     /// <summary>The largest block that does not have rows.</summary>
     public const int CompactBytesMax = 4096;
 
+    /// <summary>Fewer rows are cheap to decode again.</summary>
+    private const int HotRowsMin = 16;
+
     private const int PartitionBits = 12;
     private const int RowsBit = 1 << 15;
+    private const int HotBit = 1 << 14;
     private const int MeasureBytes = 2 * sizeof(ushort);
     private const Flags ContentBits = Flags.Counter | Flags.Row;
 
@@ -116,7 +121,8 @@ internal sealed class KeyBlock(KeyTypeCatalog types)
     /// <param name="block">Its number.</param>
     /// <param name="entry">The key.</param>
     /// <param name="typeOrder">The order of the type that it shows.</param>
-    public void Write(Span<byte> bytes, uint block, KeyEntry entry, byte typeOrder)
+    /// <param name="isRewritten">Whether the key had a block before this write.</param>
+    public void Write(Span<byte> bytes, uint block, KeyEntry entry, byte typeOrder, bool isRewritten)
     {
         int length = _hasRows ? bytes.Length - TrailerBytes : _contentEnd;
         if (_deadlineRow == DeadlineRow.Other)
@@ -128,7 +134,8 @@ internal sealed class KeyBlock(KeyTypeCatalog types)
         BinaryPrimitives.WriteUInt16LittleEndian(bytes, (ushort)length);
         (bytes[FlagsAt], bytes[NameLengthAt], bytes[TypeAt]) = ((byte)_flags, (byte)name.Length, typeOrder);
         SetLastUsed(bytes, entry.LastUsedSeconds);
-        WritePartition(bytes, entry.Partition | (_hasRows ? RowsBit : 0), _deadlineRow);
+        int form = !_hasRows ? 0 : isRewritten && entry.Elements!.Tree.Count >= HotRowsMin ? RowsBit | HotBit : RowsBit;
+        WritePartition(bytes, entry.Partition | form, _deadlineRow);
         name.CopyTo(bytes[NameAt..]);
         Span<byte> rest = bytes[(NameAt + name.Length)..length];
         if ((_flags & Flags.HasDeadline) != 0)
@@ -182,25 +189,7 @@ internal sealed class KeyBlock(KeyTypeCatalog types)
             return;
         }
 
-        ReadOnlySpan<byte> content = BundleIn(block, out RecordState register);
-        if (isWritten && IsDamaged(block))
-        {
-            entry.Elements = Collection.Damaged(types, types.TypeOfOrder(TypeIn(block))!, content.ToArray(), register);
-            return;
-        }
-
-        Collection elements = entry.Elements = into.TakeElements(isWritten);
-        if (HasRows(block))
-        {
-            elements.Tree.Measured = (BinaryPrimitives.ReadUInt16LittleEndian(content), BinaryPrimitives.ReadUInt16LittleEndian(content[sizeof(ushort)..]));
-            elements.Tree.Open(blocks, into.Block, LengthIn(block) - content.Length + MeasureBytes, content.Length - MeasureBytes);
-        }
-        else
-        {
-            elements.Tree.Open(into.Reader.Open(types, content));
-        }
-
-        elements.BeginBundled(register, HasCounters(block));
+        ReadElements(block, blocks, into, isWritten);
     }
 
     /// <summary>Adds what only a write needs to an entry that was read from a block.</summary>
@@ -210,14 +199,14 @@ internal sealed class KeyBlock(KeyTypeCatalog types)
         ContentOf(block, out long deadline, out Stamp writtenLater);
         entry.WrittenThrough = (flags & Flags.NeverWritten) != 0 ? Stamp.Zero
             : (flags & Flags.WrittenLater) != 0 ? writtenLater
-            : NewestOf(entry, HasElements(block) ? BundleIn(block, out _) : default);
+            : NewestOf(entry, HasElements(block) ? BundleIn(block) : default);
         entry.StoredAttention = StoredDeadlineIn(block, deadline);
         entry.IsUsed = (flags & Flags.IsUsed) != 0;
     }
 
     /// <summary>Validates a bundle that came from the store without that.</summary>
     public bool IsDamaged(ReadOnlySpan<byte> block) =>
-        (FlagsIn(block) & Flags.IsUnchecked) != 0 && ElementBundle.View(types, BundleIn(block, out _), checksRows: true) is null;
+        (FlagsIn(block) & Flags.IsUnchecked) != 0 && ElementBundle.View(types, BundleIn(block), checksRows: true) is null;
 
     public static void SetUnchecked(Span<byte> block) => block[FlagsAt] |= (byte)Flags.IsUnchecked;
 
@@ -243,6 +232,10 @@ internal sealed class KeyBlock(KeyTypeCatalog types)
         register = deadline == Cell.NoDeadline ? default : BlockRegister.Read(ref reader, deadline);
         return content[reader.Position..];
     }
+
+    /// <inheritdoc cref="BundleIn(ReadOnlySpan{byte}, out RecordState)"/>
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    public static ReadOnlySpan<byte> BundleIn(ReadOnlySpan<byte> block) => BundleIn(block, out _);
 
     /// <summary>The value of a key without elements, encoded as a cell.</summary>
     /// <param name="block">The key.</param>
@@ -276,8 +269,11 @@ internal sealed class KeyBlock(KeyTypeCatalog types)
 
     public static bool HasElements(ReadOnlySpan<byte> block) => (FlagsIn(block) & ContentBits) == Flags.Elements;
 
-    /// <summary>Whether its elements are <see cref="ElementRows"/>. Such a key is dirty.</summary>
-    public static bool HasRows(ReadOnlySpan<byte> block) => (BinaryPrimitives.ReadUInt16LittleEndian(block[PartitionAt..]) & RowsBit) != 0;
+    /// <summary>Whether its elements are <see cref="ElementRows"/>. Such a key is dirty, or one of the <see cref="HotRows"/>.</summary>
+    public static bool HasRows(ReadOnlySpan<byte> block) => (FormIn(block) & RowsBit) != 0;
+
+    /// <summary>Whether it has many rows that several writes have changed.</summary>
+    public static bool IsHot(ReadOnlySpan<byte> block) => (FormIn(block) & HotBit) != 0;
 
     public static ReadOnlySpan<byte> NameIn(ReadOnlySpan<byte> block) => block.Slice(NameAt, block[NameLengthAt]);
 
@@ -288,7 +284,7 @@ internal sealed class KeyBlock(KeyTypeCatalog types)
     public static long StoredDeadlineIn(ReadOnlySpan<byte> block) => StoredDeadlineIn(block, DeadlineIn(block));
 
     public static void SetDeadlineStored(Span<byte> block, bool isStored) =>
-        WritePartition(block, PartitionIn(block) | (HasRows(block) ? RowsBit : 0), isStored ? DeadlineRow.Current : DeadlineRow.None);
+        WritePartition(block, PartitionIn(block) | FormIn(block), isStored ? DeadlineRow.Current : DeadlineRow.None);
 
     /// <summary>The order of the type that the key shows.</summary>
     public static byte TypeIn(ReadOnlySpan<byte> block) => block[TypeAt];
@@ -309,11 +305,13 @@ internal sealed class KeyBlock(KeyTypeCatalog types)
 
     private static int LengthIn(ReadOnlySpan<byte> block) => BinaryPrimitives.ReadUInt16LittleEndian(block);
 
+    private static int FormIn(ReadOnlySpan<byte> block) => BinaryPrimitives.ReadUInt16LittleEndian(block[PartitionAt..]) & (RowsBit | HotBit);
+
     private static void WritePartition(Span<byte> block, int partition, DeadlineRow row) =>
         BinaryPrimitives.WriteUInt16LittleEndian(block[PartitionAt..], (ushort)(((int)row << PartitionBits) | partition));
 
     private static long StoredDeadlineIn(ReadOnlySpan<byte> block, long deadline) =>
-        (DeadlineRow)((BinaryPrimitives.ReadUInt16LittleEndian(block[PartitionAt..]) & ~RowsBit) >> PartitionBits) switch
+        (DeadlineRow)((BinaryPrimitives.ReadUInt16LittleEndian(block[PartitionAt..]) & ~(RowsBit | HotBit)) >> PartitionBits) switch
         {
             DeadlineRow.Current => deadline,
             DeadlineRow.Other => BinaryPrimitives.ReadInt64LittleEndian(block[LengthIn(block)..]),
@@ -333,7 +331,7 @@ internal sealed class KeyBlock(KeyTypeCatalog types)
         payload = default;
         if (kind == Flags.Row)
         {
-            value = RecordState.Read(content);
+            ReadRow(content, out value);
             return;
         }
 
@@ -346,8 +344,36 @@ internal sealed class KeyBlock(KeyTypeCatalog types)
         }
 
         int at = 0;
-        var generation = new Stamp(value.Stamp.Value - (ulong)PackedElements.ReadSigned(content, ref at));
-        value.SetCounter(generation, PackedElements.ReadSigned(content, ref at));
+        var generation = new Stamp(value.Stamp.Value - (ulong)Varints.ReadSigned(content, ref at));
+        value.SetCounter(generation, Varints.ReadSigned(content, ref at));
+    }
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private static void ReadRow(ReadOnlySpan<byte> content, out RecordState value) => value = RecordState.Read(content);
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private void ReadElements(ReadOnlySpan<byte> block, BlockSlabs blocks, BlockEntry into, bool isWritten)
+    {
+        KeyEntry entry = into.Entry;
+        ReadOnlySpan<byte> content = BundleIn(block, out RecordState register);
+        if (isWritten && IsDamaged(block))
+        {
+            entry.Elements = Collection.Damaged(types, types.TypeOfOrder(TypeIn(block))!, content.ToArray(), register);
+            return;
+        }
+
+        Collection elements = entry.Elements = into.TakeElements(isWritten);
+        if (HasRows(block))
+        {
+            elements.Tree.Measured = (BinaryPrimitives.ReadUInt16LittleEndian(content), BinaryPrimitives.ReadUInt16LittleEndian(content[sizeof(ushort)..]));
+            elements.Tree.Open(blocks, into.Block, LengthIn(block) - content.Length + MeasureBytes, content.Length - MeasureBytes);
+        }
+        else
+        {
+            elements.Tree.Open(into.Reader.Open(types, content));
+        }
+
+        elements.BeginBundled(register, HasCounters(block));
     }
 
     private int MeasureValue(KeyEntry entry)
@@ -368,11 +394,12 @@ internal sealed class KeyBlock(KeyTypeCatalog types)
 
         _flags = (value.IsCounter ? Flags.Counter : Flags.Value) | HistoryOf(entry, NewestOf(entry, bundle: default));
         return DotBytes + (value.Deadline == Cell.NoDeadline ? 0 : sizeof(ulong)) +
-            (value.IsCounter ? PackedElements.SizeOfSigned(AgeOf(value)) + PackedElements.SizeOfSigned(value.Total) : value.Length);
+            (value.IsCounter ? Varints.SizeOfSigned(AgeOf(value)) + Varints.SizeOfSigned(value.Total) : value.Length);
     }
 
     private static long AgeOf(in RecordState counter) => (long)(counter.Stamp.Value - counter.Generation.Value);
 
+    [MethodImpl(MethodImplOptions.NoInlining)]
     private int MeasureElements(KeyEntry entry)
     {
         if (!entry.Value.IsEmpty || entry.Elements is not { IsSimple: true, HasContent: true } elements)
@@ -430,8 +457,8 @@ internal sealed class KeyBlock(KeyTypeCatalog types)
         if (value.IsCounter)
         {
             int at = 0;
-            PackedElements.WriteSigned(rest, ref at, AgeOf(value));
-            PackedElements.WriteSigned(rest, ref at, value.Total);
+            Varints.WriteSigned(rest, ref at, AgeOf(value));
+            Varints.WriteSigned(rest, ref at, value.Total);
         }
         else
         {

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Marekvs.Abstractions;
 
 namespace Marekvs.Storage.Engine;
@@ -33,14 +34,14 @@ internal sealed class KeyBlocks(KeyTypeCatalog types, long hashSeed)
     /// <inheritdoc cref="KeyBlock.IsDamaged"/>
     public bool IsDamaged(uint block) => _form.IsDamaged(At(block));
 
-    /// <summary>Encodes a key. A dirty collection keeps its rows, since it is likely to change again.</summary>
+    /// <summary>Encodes a key. A collection keeps its rows if it is dirty or its block has them, since it is likely to change again.</summary>
     /// <param name="entry">The key.</param>
     /// <param name="typeOrder">The order of the type that it shows.</param>
     /// <param name="old">Its present block, which is overwritten if the key fits; 0 for none.</param>
     /// <returns>Its block; 0 if it is too large or too complex, or there is no memory.</returns>
     public uint TryWrite(KeyEntry entry, byte typeOrder, uint old = 0)
     {
-        int length = _form.Measure(entry, keepsRows: entry.IsDirty);
+        int length = _form.Measure(entry, keepsRows: entry.IsDirty || (old != 0 && KeyBlock.HasRows(At(old))));
         if (length == 0)
         {
             return 0;
@@ -49,7 +50,7 @@ internal sealed class KeyBlocks(KeyTypeCatalog types, long hashSeed)
         uint block = old != 0 && _form.Fits(entry, old, _blocks.SizeOf(old)) ? old : _blocks.TryAllocate(length);
         if (block != 0)
         {
-            _form.Write(At(block), block, entry, typeOrder);
+            _form.Write(At(block), block, entry, typeOrder, isRewritten: old != 0);
             _bytes += block == old ? 0 : CostOf(block);
         }
 
@@ -63,7 +64,7 @@ internal sealed class KeyBlocks(KeyTypeCatalog types, long hashSeed)
         KeyEntry entry = Open(_scratch, hash, block, isWritten: false);
         KeyBlock.ReadHistory(At(block), entry);
         uint bundled = TryWrite(entry, KeyBlock.TypeIn(At(block)));
-        if (bundled != 0 && KeyBlock.BundleIn(At(bundled), out _).Length > Limits.BundleBytesMax)
+        if (bundled != 0 && KeyBlock.BundleIn(At(bundled)).Length > Limits.BundleBytesMax)
         {
             Free(bundled);
             return 0;
@@ -89,6 +90,7 @@ internal sealed class KeyBlocks(KeyTypeCatalog types, long hashSeed)
     }
 
     /// <summary>Decodes a block into a new entry, which is in no index.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
     public KeyEntry Copy(ulong hash, uint block)
     {
         KeyEntry entry = Open(_scratch, hash, block, isWritten: true);

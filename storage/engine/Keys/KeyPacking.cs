@@ -1,4 +1,5 @@
 using System.Numerics;
+using System.Runtime.CompilerServices;
 
 namespace Marekvs.Storage.Engine;
 
@@ -60,8 +61,15 @@ internal sealed class KeyPacking(KeyspaceData data)
     public void PackRecent(Shard shard)
     {
         // New keys reuse the memory of flushed ones, however fast they come.
-        shard.FreeDetached(SliceIndex.PageKeys);
-        PackRecent(shard, keep: IsEager ? 0 : _recentKeys);
+        if (shard.HasDetached)
+        {
+            shard.FreeDetached(SliceIndex.PageKeys);
+        }
+
+        if (shard.Recent.Count > 0)
+        {
+            PackRecent(shard, keep: IsEager ? 0 : _recentKeys);
+        }
     }
 
     /// <summary>Packs idle entries and returns unused memory. Runs once a second, without locks held.</summary>
@@ -73,6 +81,7 @@ internal sealed class KeyPacking(KeyspaceData data)
             Repeat(shard, int.MaxValue, () => shard.FreeDetached(StepKeys));
             Repeat(shard, 1 + (shard.Recent.Count / StepKeys), () => PackRecent(shard, keep: 0));
             PackIdle(shard, now);
+            Repeat(shard, int.MaxValue, () => shard.HotRows.BundleIdle(shard, now, isUrgent: data.Memory.IsNearlyFull(shard)));
             Compact(shard);
         }
     }
@@ -98,6 +107,7 @@ internal sealed class KeyPacking(KeyspaceData data)
     }
 
     /// <returns>Whether more are left.</returns>
+    [MethodImpl(MethodImplOptions.NoInlining)]
     private bool PackRecent(Shard shard, int keep)
     {
         for (int left = StepKeys; shard.Recent.Count > keep && left > 0; left--)

@@ -11,9 +11,9 @@ internal readonly struct KeySlot(SliceIndex index, IndexPage page, int at)
 
     public bool Exists => index is not null;
 
-    public ref SlotMarks Marks => ref page.Marks[at];
+    public ref SlotMarks Marks => ref page.MarksAt(at);
 
-    public ref uint Place => ref page.Places[at];
+    public ref uint Place => ref page.PlaceAt(at);
 
     /// <summary>The key's block; 0 unless it is packed.</summary>
     public uint Block => Exists && !page.Has(at, SlotMarks.Entry) ? Place : 0;

@@ -27,6 +27,7 @@ internal sealed class KeyTable(SliceIndexes slices, KeyBlocks blocks)
     /// <summary>The shard's slices, unordered. Detached ones are included until they are freed.</summary>
     public List<SliceIndex> Slices { get; } = [];
 
+    [MethodImpl(MethodImplOptions.NoInlining)]
     public KeySlot Locate(ulong hash, ReadOnlySpan<byte> name)
     {
         if (slices.Find(StoredName.SpaceOf(name), KeyHash.PartitionOf(hash)) is not { } index)
@@ -161,7 +162,7 @@ internal sealed class KeyTable(SliceIndexes slices, KeyBlocks blocks)
             return null;
         }
 
-        uint place = page.Places[at];
+        uint place = page.PlaceAt(at);
         if (!page.Has(at, SlotMarks.Entry))
         {
             blocks.Fetch(place, FetchedBytes, ref lines);
@@ -203,7 +204,8 @@ internal sealed class KeyTable(SliceIndexes slices, KeyBlocks blocks)
     public void Replace(in KeySlot slot, KeyEntry entry)
     {
         (slot.Place, entry.SlotHint) = (Enlist(slot.Index, entry), (byte)slot.At);
-        slot.Marks = (slot.Marks & SlotMarks.Unsaved) | SlotMarks.Entry;
+        ref SlotMarks marks = ref slot.Marks;
+        marks = (marks & SlotMarks.Unsaved) | SlotMarks.Entry;
     }
 
     /// <summary>Points the slot of an entry to a block.</summary>
@@ -211,7 +213,8 @@ internal sealed class KeyTable(SliceIndexes slices, KeyBlocks blocks)
     {
         KeySlot slot = SlotOf(entry);
         slot.Place = block;
-        slot.Marks = (slot.Marks & SlotMarks.Unsaved) | (entry.IsUnwritten ? SlotMarks.Unwritten : SlotMarks.None);
+        ref SlotMarks marks = ref slot.Marks;
+        marks = (marks & SlotMarks.Unsaved) | (entry.IsUnwritten ? SlotMarks.Unwritten : SlotMarks.None);
         Delist(entry);
     }
 

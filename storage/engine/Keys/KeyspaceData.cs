@@ -15,6 +15,7 @@ internal sealed class KeyspaceData
     private const int CachedEditsMax = 1024;
 
     private readonly long _hashSeed;
+    private readonly Shard[] _shardOfRun;
 
     /// <param name="types">What the modules brought.</param>
     /// <param name="clock">The node's clock.</param>
@@ -40,6 +41,8 @@ internal sealed class KeyspaceData
         ResidentElementsMax = residentElementsMax;
         Runs = RunRules.For(types, residentElementsMax);
         Shards = [.. Enumerable.Range(0, shards).Select(index => new Shard(index, Partitions, Indexes, types, _hashSeed, residentElementsMax))];
+        _shardOfRun = [.. Enumerable.Range(0, Limits.Partitions / Shard.PartitionsInRun)
+            .Select(run => Shards[Shard.IndexOf((ushort)(run * Shard.PartitionsInRun), shards)])];
         Memory = new MemoryBound(this, memoryMax);
         Packing = new KeyPacking(this);
         Garbage = new GarbageQueue(times);
@@ -346,7 +349,7 @@ internal sealed class KeyspaceData
         ? Databases.CountsOf(space)?.KeysWithDeadline[partition] ?? 0
         : Partitions.KeysWithDeadline[partition] - Databases.CountNumberedIn(partition, withDeadline: true);
 
-    public Shard ShardOf(ushort partition) => Shards[Shard.IndexOf(partition, Shards.Length)];
+    public Shard ShardOf(ushort partition) => _shardOfRun[partition / Shard.PartitionsInRun];
 
     private void Count(int space, ushort partition, Slice slice)
     {

@@ -54,7 +54,7 @@ internal sealed class RecordDigests(KeyTypeCatalog types)
 
         if (types.KindOf(tag)?.Merge is not null)
         {
-            _input.WriteBytes(state.Unhidden().Visible);
+            _input.WriteBytes(state.Cell is null ? state.Visible : UnhiddenPayloadOf(state));
         }
 
         return XxHash3.HashToUInt64(_input.Written, (long)address);
@@ -88,6 +88,9 @@ internal sealed class RecordDigests(KeyTypeCatalog types)
             suffix[0] != StorageKeys.RegisterTag && suffix[0] != types.Single?.Kind.Tag
             ? XxHash3.HashToUInt64(suffix, seed)
             : AddressOf(entry, suffix);
-        return Of(address, suffix[0], was) ^ Of(address, suffix[0], state);
+        return (was.IsEmpty ? 0 : Of(address, suffix[0], was)) ^ (state.IsEmpty ? 0 : Of(address, suffix[0], state));
     }
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private static ReadOnlySpan<byte> UnhiddenPayloadOf(scoped in RecordState state) => state.Unhidden().Visible;
 }

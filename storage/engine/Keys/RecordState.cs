@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Crdt;
@@ -58,6 +59,8 @@ internal struct RecordState
         readonly get => _deadline == 0 ? Cell.NoDeadline : _deadline - 1;
         set => _deadline = value == Cell.NoDeadline ? 0 : value + 1;
     }
+
+    public readonly bool HasDeadline => _deadline != 0;
 
     public readonly bool IsEmpty => Payload is null && Cell is null && Length >= 0;
 
@@ -149,6 +152,7 @@ internal struct RecordState
         Edited is { } edited ? edited.Read(offset, end) : Paged!.Read(offset, end);
 
     /// <summary>Finds the visible value, without its pending edits; its payload is not copied.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
     public readonly bool TryGetBase(out CellDot value) => HasEdits ? Cell!.TryGetBase(out value) : TryGetLive(Dot, out value);
 
     /// <summary>Whether one of its values, visible or not, is paged.</summary>
@@ -183,6 +187,7 @@ internal struct RecordState
     }
 
     /// <summary>Finds one of <see cref="Cell.Values"/> that has its bytes, visible or not. They are not copied.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
     public readonly bool TryGetLive(Dot dot, out CellDot live)
     {
         live = Cell is null && Payload is not null
@@ -197,30 +202,14 @@ internal struct RecordState
     }
 
     /// <summary>Whether the newest write of the dot's origin is the dot's own.</summary>
-    public readonly bool IsWrittenBy(Dot dot)
-    {
-        if (Cell is null)
-        {
-            return !IsEmpty && Dot == dot;
-        }
-
-        for (int i = 0; i < Cell.Dots.Count; i++)
-        {
-            if (Cell.Dots[i].Dot == dot)
-            {
-                return true;
-            }
-        }
-
-        return Cell.HasEdit(dot) || (Cell.FindSlot(dot.Origin) is { } slot && slot.Updated == dot.Stamp);
-    }
+    public readonly bool IsWrittenBy(Dot dot) => Cell is null ? Dot == dot && !IsEmpty : HasWrite(Cell, dot);
 
     public readonly int Cost => (Payload is null ? 0 : Payload.Length + 24) +
         (Cell is null ? 0 : 224 + (Cell.Slots.Count * 216) + (Cell.Dots.Count * 80) + (Cell.Deadlines.Count * 48) +
             (Patched?.Overhead ?? 0) + (int)Math.Min(int.MaxValue / 2, EditCost + CellPayloadBytes(withVisible: true) + SumOverPaged(static value => value.Cost)));
 
     /// <summary>The length of the values in memory that have lost to a concurrent write.</summary>
-    public readonly long SiblingBytes => CellPayloadBytes(withVisible: false);
+    public readonly long SiblingBytes => Cell is null ? 0 : CellPayloadBytes(withVisible: false);
 
     /// <summary>What is left when everything live is gone: removals of what has yet to arrive.</summary>
     public readonly RecordState Tombstones
@@ -239,6 +228,7 @@ internal struct RecordState
     }
 
     /// <summary>The record as a lattice element of its own; the payload is copied.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
     public readonly Cell ToCell()
     {
         if (Cell is not null)
@@ -279,6 +269,7 @@ internal struct RecordState
     }
 
     /// <summary>The same record with another <see cref="Cell.HiddenThrough"/>.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
     public readonly RecordState Hiding(Stamp through) => TryHide(through, out RecordState hidden) ? hidden : this;
 
     /// <summary>The same record without <see cref="Cell.HiddenThrough"/>.</summary>
@@ -363,12 +354,14 @@ internal struct RecordState
     };
 
     /// <summary>The slot of a counter in the fields.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public readonly CounterSlot ToSlot() =>
         new(Origin, Generation, Stamp, new CounterSum((Int128)Total), Stamp.Zero, default);
 
     /// <summary>The record for a lattice element; takes the element over.</summary>
     /// <param name="cell">The element.</param>
     /// <param name="sharesPayload">Whether nobody else has the array of the visible payload, so that it need not be copied.</param>
+    [MethodImpl(MethodImplOptions.NoInlining)]
     public static RecordState From(Cell cell, bool sharesPayload = false)
     {
         RecordState state = default;
@@ -493,19 +486,14 @@ internal struct RecordState
             CellDigest.WriteDotDigest(writer, Dot);
         }
 
-        if (Deadline != Cell.NoDeadline)
+        if (HasDeadline)
         {
-            CellDigest.WriteDeadlineDigest(writer, new CellDeadline(Origin, DeadlineStamp, Deadline));
-        }
-
-        if (IsDeadline && Stamp != Stamp.Zero)
-        {
-            CellDigest.WriteDeadlineDigest(writer, new CellDeadline(Origin, Stamp, Deadline));
+            WriteDeadlineDigest(writer);
         }
 
         if (IsCounter)
         {
-            CellDigest.WriteSlotDigest(writer, ToSlot());
+            WriteCounterDigest(writer);
         }
     }
 
@@ -517,6 +505,19 @@ internal struct RecordState
     }
 
     private readonly CellDeadline RegisterEntry => new(Origin, DeadlineStamp, Deadline) { Since = Generation };
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private readonly void WriteDeadlineDigest(RecordWriter writer)
+    {
+        CellDigest.WriteDeadlineDigest(writer, new CellDeadline(Origin, DeadlineStamp, Deadline));
+        if (IsDeadline && Stamp != Stamp.Zero)
+        {
+            CellDigest.WriteDeadlineDigest(writer, new CellDeadline(Origin, Stamp, Deadline));
+        }
+    }
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private readonly void WriteCounterDigest(RecordWriter writer) => CellDigest.WriteSlotDigest(writer, ToSlot());
 
     private readonly void AddDeadlines(Cell cell)
     {
@@ -531,6 +532,20 @@ internal struct RecordState
         {
             cell.AddDeadline(new CellDeadline(Origin, Stamp, Deadline) { IsCarried = true, Since = RegisterEntry.Since });
         }
+    }
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private static bool HasWrite(Cell cell, Dot dot)
+    {
+        for (int i = 0; i < cell.Dots.Count; i++)
+        {
+            if (cell.Dots[i].Dot == dot)
+            {
+                return true;
+            }
+        }
+
+        return cell.HasEdit(dot) || (cell.FindSlot(dot.Origin) is { } slot && slot.Updated == dot.Stamp);
     }
 
     private static byte[]? PayloadOf(in CellDot dot, bool sharesPayload) => dot.Paged is not null ? []
@@ -548,9 +563,11 @@ internal struct RecordState
         return state;
     }
 
+    [MethodImpl(MethodImplOptions.NoInlining)]
     private readonly ReadOnlySpan<byte> ReadEdited() => Edited is { } edited ? edited.ReadAll() : Payload.AsSpan(0, Length);
 
     /// <summary>The cell usually has its own copy of the visible payload.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
     private readonly long CellPayloadBytes(bool withVisible)
     {
         long sum = withVisible && Cell?.Folded is { Paged: null } folded && !folded.Payload.Span.Overlaps(Payload) ? folded.Length : 0;
@@ -563,6 +580,7 @@ internal struct RecordState
         return sum;
     }
 
+    [MethodImpl(MethodImplOptions.NoInlining)]
     private readonly long SumOverPaged(Func<PagedValue, long> measure)
     {
         long sum = Cell?.Folded?.Paged is { } folded ? measure(folded) : 0;

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
@@ -10,7 +11,7 @@ namespace Marekvs.Storage.Engine;
 /// </summary>
 internal sealed class Shard
 {
-    private const int PartitionsInRun = 32;
+    public const int PartitionsInRun = 32;
 
     private readonly PartitionTable _partitions;
     private readonly SliceIndexes _slices;
@@ -92,6 +93,8 @@ internal sealed class Shard
 
     public DirtyRows DirtyRows { get; }
 
+    public HotRows HotRows { get; } = new();
+
     public ClockHand Hand { get; }
 
     public UnsavedDeadlines BlockDeadlines { get; } = new();
@@ -117,6 +120,9 @@ internal sealed class Shard
 
     /// <summary>Whether the store has keys that are not in memory.</summary>
     public bool HasColdKeys => Table.Counts.Cold > 0;
+
+    /// <summary>Whether <see cref="FreeDetached"/> has work.</summary>
+    public bool HasDetached => _detached.Count > 0;
 
     /// <summary>Whether there are keys without an entry.</summary>
     public bool HasKeysWithoutEntry => HasColdKeys || PackedKeys > 0;
@@ -250,20 +256,11 @@ internal sealed class Shard
         return true;
     }
 
-    /// <summary>Replaces the rows of a dirty block by their bundle.</summary>
-    /// <returns>False if they are too large for one.</returns>
-    public bool TryBundle(ulong hash, in KeySlot slot)
+    /// <summary>Gives a clean packed key another block with the same content.</summary>
+    public void ReplaceBlock(in KeySlot slot, uint block)
     {
-        uint bundled = Blocks.TryBundle(hash, slot.Place);
-        if (bundled != 0)
-        {
-            int change = Blocks.CostOf(bundled) - Blocks.Free(slot.Place);
-            slot.Place = bundled;
-            _dirtyBlockBytes += change;
-            CountBytes(slot.Index, change);
-        }
-
-        return bundled != 0;
+        CountBytes(slot.Index, Blocks.CostOf(block) - Blocks.Free(slot.Place));
+        slot.Place = block;
     }
 
     /// <summary>Accounts for an entry, and queues it for expiry and packing. For a borrowed one that waits until it is returned.</summary>
@@ -493,6 +490,7 @@ internal sealed class Shard
     }
 
     /// <summary>The <see cref="DirtyRows"/> of a packed key. Rows that may not fit into a bundle can become a row each in the store.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static int StoreRowsOf(KeyEntry entry) =>
         entry is { IsDirty: true, Elements.Tree: { IsPacked: true, Bytes: > Limits.BundleBytesMax / 2 } tree } ? tree.Count : 0;
 

@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace Marekvs.Storage.Engine;
 
 /// <summary>
@@ -115,7 +117,7 @@ internal sealed class MemoryBound(KeyspaceData data, long bytesMax)
             Interlocked.Add(ref _publishedBytes, change);
         }
 
-        return shard.ResidentBytes > LimitOf(shard);
+        return !IsWithinShare(shard) && shard.ResidentBytes > LimitOf(shard);
     }
 
     /// <summary>The key to load for a command. While its shard is nearly full, a collection would displace others and soon be unloaded
@@ -128,9 +130,14 @@ internal sealed class MemoryBound(KeyspaceData data, long bytesMax)
     /// <summary>Whether a shard holds so much, or so many changes, that a write must wait for a checkpoint.</summary>
     public bool IsExceeded(Shard shard)
     {
-        if (shard.DirtyRows.Most > 2 * BatchRows)
+        if (shard.DirtyRows.Most is > BatchRowsMin and int rows && rows > 2 * BatchRows)
         {
             return true;
+        }
+
+        if (IsWithinShare(shard))
+        {
+            return false;
         }
 
         long limit = LimitOf(shard);
@@ -168,11 +175,21 @@ internal sealed class MemoryBound(KeyspaceData data, long bytesMax)
         }
     });
 
-    /// <summary>What a shard's resident data may take: its part, less its filter of cold keys.</summary>
-    private long LimitOf(Shard shard)
+    /// <summary>What the keys of all shards may take.</summary>
+    private long LimitOfAll()
     {
         long budget = data.Ledger?.MemoryFor(BytesMax) ?? BytesMax;
-        long all = Math.Min(Ceiling, Math.Max(budget / 4, budget - ModuleBytes));
+        return Math.Min(Ceiling, Math.Max(budget / 4, budget - ModuleBytes));
+    }
+
+    /// <summary>A cheap test that a shard is within its limit.</summary>
+    private bool IsWithinShare(Shard shard) => (shard.ResidentBytes + shard.StoredFilter.Bytes) * data.Shards.Length <= LimitOfAll();
+
+    /// <summary>What a shard's resident data may take: its part, less its filter of cold keys.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private long LimitOf(Shard shard)
+    {
+        long all = LimitOfAll();
         long others = Volatile.Read(ref _publishedBytes) - shard.PublishedBytes +
             ((data.Shards.Length - 1) * (shard.StoredFilter.Bytes + PublishBytes));
         long part = Math.Max(all / data.Shards.Length, Math.Min(all / 2, all - others));
@@ -181,6 +198,7 @@ internal sealed class MemoryBound(KeyspaceData data, long bytesMax)
 
     /// <summary>Advances the clock hand until the shard fits. Of clean, unused keys, blocks are unloaded and entries are
     /// packed if they can be. Large collections give up elements instead, used or not, so that a hot one cannot outgrow the bound.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
     private void Evict(Shard shard)
     {
         long limit = LimitOf(shard);

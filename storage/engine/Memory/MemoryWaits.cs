@@ -124,7 +124,9 @@ internal sealed class MemoryWaits(KeyspaceData data, JournalLog journal)
     /// <summary>A checkpoint that fails frees nothing, and on a full disk it may need the deletes that would wait for it.</summary>
     private bool MaySkipCheckpoint() => data.Checkpoints.AreFailing && data.Memory.IsBelowCeiling && data.Room.HasSome;
 
-    private bool IsExceeded(ulong shards) => Any(shards, static (memory, shard) => memory.IsExceeded(shard));
+    private bool IsExceeded(ulong shards) => BitOperations.IsPow2(shards)
+        ? data.Memory.IsExceeded(data.Shards[BitOperations.TrailingZeroCount(shards)])
+        : Any(shards, static (memory, shard) => memory.IsExceeded(shard));
 
     private bool Any(ulong shards, Func<MemoryBound, Shard, bool> holds)
     {

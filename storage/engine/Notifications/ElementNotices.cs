@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
 using Marekvs.Abstractions.Hosting;
 using Marekvs.Abstractions.Records;
 
@@ -11,7 +13,7 @@ internal static class ElementNotices
     {
         foreach (ChangeSubscription subscription in subscriptions.ElementFollowers)
         {
-            foreach (KeyEntry entry in effects.Touched)
+            foreach (KeyEntry entry in CollectionsMarshal.AsSpan(effects.Touched))
             {
                 if (entry.Elements is not null && subscription.Concerns(entry))
                 {
@@ -44,6 +46,7 @@ internal static class ElementNotices
         return !call.Flushes.HasAny && !effects.Swaps.Exists(swap => swap.Source == entry || swap.Destination == entry);
     }
 
+    [MethodImpl(MethodImplOptions.NoInlining)]
     private static void Note(ChangeSubscriptions subscriptions, ChangeSubscription subscription, CallEffects effects, ChangeCauses causes)
     {
         RecordKind kind = subscription.Kind!;

@@ -96,7 +96,7 @@ internal readonly ref struct KeyChunk
     public static int BeginRecord(RecordWriter writer, ReadOnlySpan<byte> suffix)
     {
         WriteBytes(writer, suffix);
-        return writer.Length;
+        return JournalEntry.BeginDelta(writer);
     }
 
     public static void EndRecord(RecordWriter writer, int token) => JournalEntry.EndRecord(writer, token);

@@ -77,9 +77,9 @@ internal sealed class EntryParts(KeyspaceData data, ReadOnlyMemory<byte> entry)
             data.Room.Take(record.Whole.Length);
         }
 
-        JournalEntry.BeginRecord(part, record.Partition, record.Name, record.Tag, record.Element, record.RepeatsKey && Items > 0);
-        part.WriteLength(record.Delta.Length);
+        int token = JournalEntry.BeginRecord(part, record.Partition, record.Name, record.Tag, record.Element, record.RepeatsKey && Items > 0);
         part.WriteBytes(record.Delta);
+        JournalEntry.EndRecord(part, token);
         Items++;
     }
 

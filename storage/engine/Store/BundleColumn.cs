@@ -32,7 +32,7 @@ internal readonly struct BundleColumn
         byte first = bundle[at++];
         _width = (byte)(first & ~ShiftFlag);
         _shift = first >= ShiftFlag ? bundle[at++] : default;
-        _minimum = PackedElements.ReadVarint(bundle, ref at);
+        _minimum = Varints.Read(bundle, ref at);
         _start = at;
         at += ((rows * _width) + 7) / 8;
     }

@@ -147,7 +147,7 @@ internal sealed class BundleReader
         for (int high = suffix.Length == 1 ? low : SectionOf(low).End - 1; low <= high;)
         {
             int middle = (low + high) >>> 1;
-            int order = suffix.SequenceCompareTo(SuffixAt(middle));
+            int order = PackedElements.Compare(suffix, SuffixAt(middle));
             if (order == 0)
             {
                 return middle;
@@ -160,7 +160,12 @@ internal sealed class BundleReader
     }
 
     /// <summary>The row behind the last that has the same tag as a given one.</summary>
-    public int EndOfKindAt(int row) => SectionOf(row).End;
+    public int EndOfKindAt(int row, out byte tag)
+    {
+        BundleSection section = SectionOf(row);
+        tag = section.Tag;
+        return section.End;
+    }
 
     public ReadOnlySpan<byte> SuffixAt(int row)
     {
@@ -215,17 +220,15 @@ internal sealed class BundleReader
             return new RecordState { Payload = [], Stamp = dot.Stamp, Origin = dot.Origin, Generation = inserted == dot.Stamp ? default : inserted };
         }
 
-        ulong total = Number(section, Column.Total, row - section.First);
-        return RecordState.Counter(dot, inserted, (long)(total >> 1) ^ -(long)(total & 1));
+        return RecordState.Counter(dot, inserted, Varints.UnZigZag(Number(section, Column.Total, row - section.First)));
     }
 
     /// <summary>The record of a row; the next call overwrites its payload.</summary>
     public RecordState BorrowStateAt(int row)
     {
         RecordState state = HeadAt(row);
-        if (!state.IsCounter)
+        if (SectionOf(row) is { HasPayloads: true } section && !state.IsCounter)
         {
-            BundleSection section = SectionOf(row);
             state.Payload = _borrowed ??= new byte[StringRoom];
             state.Length = section.Payloads.Read(_bundle, row - section.First, _borrowed);
         }

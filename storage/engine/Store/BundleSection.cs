@@ -31,7 +31,7 @@ internal sealed class BundleSection
     public void Read(byte[] bundle, ref int at, int first)
     {
         Tag = bundle[at++];
-        int rows = (ushort)PackedElements.ReadVarint(bundle, ref at);
+        int rows = (ushort)Varints.Read(bundle, ref at);
         (First, End, _parts) = (first, first + rows, BinaryPrimitives.ReadUInt16LittleEndian(bundle.AsSpan(at)));
         at += sizeof(ushort);
         for (int column = 0; column < Columns; column++)

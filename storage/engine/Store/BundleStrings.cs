@@ -39,8 +39,8 @@ internal readonly struct BundleStrings
         if ((parts & HasHeader) != 0)
         {
             _coding = (Coding)bundle[at++];
-            _stride = (ushort)PackedElements.ReadVarint(bundle, ref at);
-            _prefixLength = (ushort)PackedElements.ReadVarint(bundle, ref at);
+            _stride = (ushort)Varints.Read(bundle, ref at);
+            _prefixLength = (ushort)Varints.Read(bundle, ref at);
             _prefix = at;
             at += _prefixLength;
         }

@@ -45,6 +45,25 @@ internal sealed class BundleWriter
         return writer._bundle.Written;
     }
 
+    /// <returns>The row of a suffix, or -1.</returns>
+    private static int Search(ReadOnlySpan<Row> rows, ReadOnlySpan<byte> suffix)
+    {
+        ulong prefix = PackedElements.PrefixOf(suffix);
+        for ((int low, int high) = (0, rows.Length - 1); low <= high;)
+        {
+            int middle = (low + high) >>> 1;
+            int order = prefix == rows[middle].Prefix ? suffix.SequenceCompareTo(rows[middle].Suffix) : prefix < rows[middle].Prefix ? -1 : 1;
+            if (order == 0)
+            {
+                return middle;
+            }
+
+            (low, high) = order < 0 ? (low, middle - 1) : (middle + 1, high);
+        }
+
+        return -1;
+    }
+
     private static Form FormOf(ReadOnlySpan<byte> name, Dot dot)
     {
         if (name.Length < DotInNameAt + DotBytes)
@@ -65,11 +84,12 @@ internal sealed class BundleWriter
     /// <returns>The latest timestamp of the element, with its origin.</returns>
     private static Dot Collect(byte[] block, int place, ref Row row)
     {
+        var element = new PackedElements.Element(block, place);
         (row.Block, row.Place) = (block, place);
-        RecordState head = PackedElements.HeadAt(block, place, out ReadOnlySpan<byte> payload);
-        (row.Dot, row.Inserted, row.Total, row.IsCounter) = (head.Dot, head.Inserted, head.Total, head.IsCounter);
-        (row.Tag, row.PayloadLength) = (row.Suffix[0], payload.Length);
-        return new Dot(Stamp.Max(head.Stamp, row.Inserted), head.Origin);
+        (row.Dot, row.Inserted, row.Total, row.IsCounter) = (element.Dot, element.Inserted, element.Total, element.IsCounter);
+        (row.Tag, row.PayloadLength, row.End) = (element.Suffix[0], element.Payload.Length, PackedElements.Next(block, place));
+        row.Prefix = PackedElements.PrefixOf(element.Suffix);
+        return new Dot(Stamp.Max(row.Dot.Stamp, row.Inserted), row.Dot.Origin);
     }
 
     private void Collect(ElementTree elements, Span<Row> rows)
@@ -142,7 +162,7 @@ internal sealed class BundleWriter
             }
 
             _names.WriteBytes(name);
-            _payloads.WriteBytes(PackedElements.ContentAt(row.Block, row.Place)[^row.PayloadLength..]);
+            _payloads.WriteBytes(row.Payload);
             (_nameBounds[i + 1], _payloadBounds[i + 1]) = (_names.Length, _payloads.Length);
             parts |= row.Inserted != row.Dot.Stamp ? Ordered : 0;
             uint origin = row.Dot.Origin.Value ^ _newest.Origin.Value;
@@ -154,7 +174,7 @@ internal sealed class BundleWriter
             own[count * (int)Column.OriginHigh] = origin >> 16;
             own[count * (int)Column.OriginLow] = (ushort)origin;
             own[count * (int)Column.Form] = (ulong)form;
-            own[count * (int)Column.Total] = (ulong)((row.Total << 1) ^ (row.Total >> 63));
+            own[count * (int)Column.Total] = Varints.ZigZag(row.Total);
         }
 
         return parts;
@@ -182,7 +202,7 @@ internal sealed class BundleWriter
         sources.Fill(NoSource);
         for (int i = 0; i < all.Length; i++)
         {
-            if (TryDerive(types, all[i], entries[0].Tag) && entries.BinarySearch(new Sought(_entry)) is >= 0 and int found)
+            if (TryDerive(types, all[i], entries[0].Tag) && Search(entries, _entry.Written) is >= 0 and int found)
             {
                 sources[found] = (ulong)i;
             }
@@ -201,24 +221,21 @@ internal sealed class BundleWriter
 
         _entry.Clear();
         _entry.WriteByte(indexTag);
-        index.WriteEntry(ElementSuffix.NameIn(kind, row.Suffix), PackedElements.ValueAt(row.Block, row.Place), _entry);
+        index.WriteEntry(ElementSuffix.NameIn(kind, row.Suffix), PackedElements.ValueOf(row.Payload, row.Dot, row.IsCounter, row.Total), _entry);
         return true;
     }
 
     private int? TryWriteSources(Span<ulong> sources) =>
         sources.Contains(NoSource) ? null : Derived | (BundleColumn.TryWrite(sources, _bundle) ? 1 << (int)Column.Source : 0);
 
-    private readonly struct Sought(RecordWriter suffix) : IComparable<Row>
-    {
-        public int CompareTo(Row other) => suffix.Written.SequenceCompareTo(other.Suffix);
-    }
-
     /// <summary>An element in a block of <see cref="PackedElements"/>, and its decoded numbers.</summary>
     private struct Row
     {
         public byte[] Block;
         public int Place;
+        public int End;
         public int PayloadLength;
+        public ulong Prefix;
         public byte Tag;
         public bool IsCounter;
         public Dot Dot;
@@ -226,5 +243,7 @@ internal sealed class BundleWriter
         public long Total;
 
         public readonly ReadOnlySpan<byte> Suffix => PackedElements.SuffixAt(Block, Place);
+
+        public readonly ReadOnlySpan<byte> Payload => Block.AsSpan(End - PayloadLength, PayloadLength);
     }
 }

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.IO.Hashing;
 using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Crdt;
@@ -98,7 +99,7 @@ internal sealed class ChangeSubscriptions(ChangeSubscription[] all, PartitionTab
     /// <summary>Records changed keys; their shards are locked.</summary>
     public void Note(List<KeyEntry> changed, ChangeCauses causes, bool skipsElementFollowers = false)
     {
-        foreach (KeyEntry entry in changed)
+        foreach (KeyEntry entry in CollectionsMarshal.AsSpan(changed))
         {
             foreach (ChangeSubscription subscription in all)
             {

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
 
@@ -20,8 +21,7 @@ internal sealed class ValueVerbs(CallDeltas deltas, CallEffects effects)
         }
         else
         {
-            RecordState state = deltas.Put(entry, kind, default, old, MergedPayloads.Over(kind, old, payload), options, deadline);
-            effects.SetValue(entry, kind.Tag, state);
+            Join(entry, kind, payload, options, deadline);
         }
 
         return added;
@@ -40,15 +40,10 @@ internal sealed class ValueVerbs(CallDeltas deltas, CallEffects effects)
     {
         ref RecordState old = ref entry.Value;
         deltas.RenewStamp(old);
-        if (old.Cell is { IsHiding: false } cell && !deltas.MustCarry(old.Deadline) &&
-            cell.FindSlot(deltas.Dot.Origin) is { IsPresent: true, EarlierSince.Value: 0 } current)
+        if (old.Cell is null || !TryIncrementInPlace(entry, kind, amount))
         {
-            // A counter beside other things, in which this node already counts: in place, without an object.
-            effects.SetSlot(entry, kind.Tag, current, deltas.Increment(entry, kind, current, amount));
-            return;
+            effects.SetValue(entry, kind.Tag, deltas.Increment(entry, kind, default, old, amount));
         }
-
-        effects.SetValue(entry, kind.Tag, deltas.Increment(entry, kind, default, old, amount));
     }
 
     /// <returns>True when something was visible.</returns>
@@ -79,4 +74,22 @@ internal sealed class ValueVerbs(CallDeltas deltas, CallEffects effects)
 
     public void Expire(KeyEntry entry, RecordKind kind, long deadline) =>
         effects.SetValue(entry, kind.Tag, deltas.Expire(entry, kind.Tag, default, entry.Value, deadline));
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private void Join(KeyEntry entry, RecordKind kind, ReadOnlySpan<byte> payload, in PutOptions options, long deadline) => effects.SetValue(
+        entry, kind.Tag, deltas.Put(entry, kind, default, entry.Value, MergedPayloads.Over(kind, entry.Value, payload), options, deadline));
+
+    /// <summary>Advances a counter that lies beside other things, if this node already counts in it.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private bool TryIncrementInPlace(KeyEntry entry, RecordKind kind, CounterSum amount)
+    {
+        if (entry.Value.Cell is not { IsHiding: false } cell || deltas.MustCarry(entry.Value.Deadline) ||
+            cell.FindSlot(deltas.Dot.Origin) is not { IsPresent: true, EarlierSince.Value: 0 } current)
+        {
+            return false;
+        }
+
+        effects.SetSlot(entry, kind.Tag, current, deltas.Increment(entry, kind, current, amount));
+        return true;
+    }
 }
