@@ -1,5 +1,6 @@
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Records;
+using Marekvs.Cluster.Gossip.AntiEntropy;
 using Marekvs.Cluster.Gossip.Wire;
 using Marekvs.Simulation.Tests.Ownership;
 using Marekvs.Simulation.Tests.Reads;
@@ -386,7 +387,7 @@ public sealed class LargeRenameTests
         cluster.Run(cluster.B, "XCLAIM {t}a g other 0 1-0");
         cluster.Wait(200);
 
-        AssertRenames(cluster, commands);
+        Assert.IsFalse(NeedsRepair(cluster, commands));
 
         Assert.AreEqual("1 3-0 3-0 c 1", ScenarioCluster.Answer(cluster.C, "XPENDING {t}b g"));
         cluster.C.Crash(losesTail: false);
@@ -401,13 +402,16 @@ public sealed class LargeRenameTests
         cluster.Check();
     }
 
-    /// <summary>Both streams have the same pending entries. </summary>
+    /// <summary>Both streams have the same pending entries. The two acknowledgements survive the delete. A cold node joins only one
+    /// survivor into a result, so it leaves the first publication to repair.</summary>
     [TestMethod]
-    [DataRow("DBSIZE", false)]
-    [DataRow("XADD {t}a * f late", true)]
-    public void RecentAcknowledgements_OfTheReplacedStream_HideNothing(string concurrent, bool isCold)
+    [DataRow("DBSIZE", false, 10)]
+    [DataRow("XADD {t}a * f late", false, 100)]
+    [DataRow("XADD {t}a * f late", true, 10)]
+    [DataRow("XADD {t}a * f late", true, 100)]
+    public void RecentAcknowledgements_OfTheReplacedStream_HideNothing(string concurrent, bool isCold, int acknowledgeMilliseconds)
     {
-        using ScenarioCluster cluster = Cluster(isCold);
+        using ScenarioCluster cluster = Cluster(isCold, new() { AcknowledgeMilliseconds = acknowledgeMilliseconds });
         Deliver(cluster, "{t}a");
         Deliver(cluster, "{t}b");
         cluster.Cut(cluster.B);
@@ -415,10 +419,10 @@ public sealed class LargeRenameTests
         cluster.Run(cluster.B, concurrent);
         cluster.Wait(200);
 
-        AssertRenames(cluster, "RENAME {t}a {t}b");
+        Assert.AreEqual(isCold, NeedsRepair(cluster, "RENAME {t}a {t}b"));
         cluster.Run(cluster.A, "XCLAIM {t}b g other 0 1-0", "XACK {t}b g 3-0");
-        AssertRenames(cluster, "RENAME {t}b {t}a");
-        AssertRenames(cluster, "RENAME {t}a {t}b");
+        Assert.IsFalse(NeedsRepair(cluster, "RENAME {t}b {t}a") && !isCold);
+        Assert.IsFalse(NeedsRepair(cluster, "RENAME {t}a {t}b") && !isCold);
 
         cluster.Meet();
         cluster.Agree();
@@ -481,8 +485,8 @@ public sealed class LargeRenameTests
         Array.ForEach(owners, owner => Assert.AreEqual(Size - 1, cluster.Run(owner, $"SCARD {destination}").Number));
     }
 
-    private static ScenarioCluster Cluster(bool isCold = false) =>
-        new(default, options => options with { LargeKeyRecords = 64, IsCold = isCold, SegmentBytes = 1024 * 1024 });
+    private static ScenarioCluster Cluster(bool isCold = false, ReplicationOptions? replication = null) =>
+        new(default, options => options with { LargeKeyRecords = 64, IsCold = isCold, SegmentBytes = 1024 * 1024, Replication = replication ?? new() });
 
     /// <summary>Makes a stream with three pending entries.</summary>
     private static void Deliver(ScenarioCluster cluster, string key)
@@ -492,13 +496,18 @@ public sealed class LargeRenameTests
         cluster.Agree();
     }
 
-    /// <summary>Runs a command or a transaction on A, and checks that C applies it at once.</summary>
-    private static void AssertRenames(ScenarioCluster cluster, string commands)
+    /// <summary>Runs a rename, alone or in a transaction, on A, and waits until C has it. C never lacks both keys.</summary>
+    /// <returns>Whether it came by repair.</returns>
+    private static bool NeedsRepair(ScenarioCluster cluster, string commands)
     {
         string[][] all = [.. commands.Split("; ").Select(static line => line.Split(' '))];
+        string[] rename = Array.Find(all, static words => words[0] == "RENAME")!;
+        cluster.Network.Traffic.Clear();
         Assert.DoesNotContain("-", all is [var only] ? cluster.A.Run(only) : cluster.A.Connection.RunTransaction(all));
+        cluster.WaitUntil(() => ScenarioCluster.Answer(cluster.C, $"EXISTS {rename[1]}") == "0", "the source is removed");
+        Assert.AreEqual("1", ScenarioCluster.Answer(cluster.C, $"EXISTS {rename[2]}"));
         cluster.Wait(200);
-        Assert.AreEqual("0", ScenarioCluster.Answer(cluster.C, $"EXISTS {Array.Find(all, static words => words[0] == "RENAME")![1]}"));
+        return RepairedBytes(cluster) > 0;
     }
 
     private static void Restart(ScenarioCluster cluster, SimulatedNode node)
