@@ -31,6 +31,11 @@ public interface IPartitionStore
     /// <param name="buckets">Receives 256 sums.</param>
     PartitionContext Read(ushort partition, Span<ulong> buckets);
 
+    /// <summary>A vector that covers every write that has changed a partition so far, also those that came out of order. Unlike the
+    /// applied vector, it may cover writes that have not arrived.</summary>
+    /// <param name="partition">0 to 4095.</param>
+    VersionVector SeenIn(ushort partition);
+
     /// <summary>Whether the node knows of nothing in a partition that the applied vector does not cover.</summary>
     /// <param name="partition">0 to 4095.</param>
     bool IsTidy(ushort partition);

@@ -7,7 +7,7 @@ namespace Marekvs.Cluster.Gossip.AntiEntropy;
 /// <summary>
 /// Makes repair from one peer join additions before removals. If the peer has writes that no stream brings, all partitions that
 /// this node holds in common with it are first compared in rounds that remove nothing and adopt no vector. A moved element is then
-/// in both places for a while, and never in neither.
+/// in both places for a while, and never in neither. The additions of all other writes are left to their streams, and removals wait for those.
 /// </summary>
 /// <remarks>Nothing is stored: the journal has the additions before the removals, and a repeated pass finds them in place.</remarks>
 internal sealed class AdditionsPass(IReplica replica, PeerPartitions shared)
@@ -22,16 +22,23 @@ internal sealed class AdditionsPass(IReplica replica, PeerPartitions shared)
     private VersionVector? _target;
     private int _passes;
 
+    // The origins that this round leaves to their streams, and the gaps that it knows of.
+    private HashSet<Origin> _streamed = [];
+    private VersionVector _gaps = new();
+
     /// <summary>Whether a stream or relay is bringing an origin's writes, apart from those in its gap.</summary>
     public Func<Origin, bool> IsStreamed { get; set; } = static _ => false;
 
-    public bool IsRunning => _target is not null;
+    /// <summary>Asks for a write that a stream or relay has yet to bring.</summary>
+    public Action<Dot> Hurry { get; set; } = static _ => { };
 
-    /// <summary>Whether a pass has completed on this connection.</summary>
-    public bool HasCompleted => _covered.Count > 0;
+    public bool IsRunning => _target is not null;
 
     /// <summary>Whether the current round has completed a partition.</summary>
     public bool HasProgressed { get; private set; }
+
+    /// <summary>A full disk takes only removals, and needs them to recover. A new node has nothing to lose.</summary>
+    private bool IsExempt => !replica.IsWritable || shared.IsNewcomer;
 
     private IEnumerable<ushort> Partitions => replica.Holdings.Held.Members.Where(IsIncluded);
 
@@ -63,6 +70,8 @@ internal sealed class AdditionsPass(IReplica replica, PeerPartitions shared)
     /// <returns>Whether the round may join only additions.</returns>
     public bool TakeVerdict(VersionVector known, IEnumerable<ushort> equal)
     {
+        _streamed = [.. known.Entries.Select(static entry => entry.Key).Where(IsStreamed)];
+        _gaps = replica.Partitions.Gaps ?? new VersionVector();
         bool wasRunning = IsRunning;
         if (!wasRunning && _passes < PassesMax && LacksAdditions(known))
         {
@@ -76,6 +85,29 @@ internal sealed class AdditionsPass(IReplica replica, PeerPartitions shared)
         }
 
         return wasRunning || IsRunning;
+    }
+
+    /// <summary>Whether the streams and relays have delivered their part of a vector. If not, they are asked.</summary>
+    /// <remarks>One that has ended or skipped since the verdict never does. The next round covers its writes by a pass.</remarks>
+    public bool AwaitStreams(VersionVector seen)
+    {
+        if (IsExempt)
+        {
+            return true;
+        }
+
+        (VersionVector applied, VersionVector? gaps, bool hasAll) = (replica.Applied, replica.Partitions.Gaps, true);
+        foreach ((Origin origin, Stamp stamp) in seen.Entries)
+        {
+            if (stamp > applied[origin] && (_streamed.Contains(origin) || IsStreamed(origin)) &&
+                (stamp > replica.History.AppliedOf(origin) || gaps?[origin] > _gaps[origin]))
+            {
+                hasAll = false;
+                Hurry(new Dot(stamp, origin));
+            }
+        }
+
+        return hasAll;
     }
 
     /// <summary>The additions of a partition are joined.</summary>
@@ -92,8 +124,7 @@ internal sealed class AdditionsPass(IReplica replica, PeerPartitions shared)
 
     private bool LacksAdditions(VersionVector known)
     {
-        // A full disk takes only removals, and needs them to recover. A new node has nothing to lose.
-        if (!replica.IsWritable || shared.IsNewcomer)
+        if (IsExempt)
         {
             return false;
         }

@@ -218,7 +218,7 @@ internal sealed record KeysMessage(uint Round, ushort Partition, byte[] Buckets,
 /// One piece of a partition's records. Pieces are numbered, since a partition counts as brought up to date only when all
 /// of them were joined.
 /// <code>
-/// kind u8 | round u32 | partition u16 | number u32 | flags u8 (1: last, 2: has a clock) | clock u64 | { length varint, chunk } to the end
+/// kind u8 | round u32 | partition u16 | number u32 | is last u8 | seen vector | { length varint, chunk } to the end
 /// </code>
 /// </summary>
 /// <remarks>Pieces are numbered: a node that joined the last piece but not all of them would adopt a vector that says
@@ -230,18 +230,9 @@ internal sealed record KeysMessage(uint Round, ushort Partition, byte[] Buckets,
 internal readonly record struct RecordsMessage(uint Round, ushort Partition, uint Number, bool IsLast)
 {
     private const int HeadBytes = 12;
-    private const byte ClockFlag = 2;
 
-    /// <summary>The responder's clock after it read the records; zero if it is not stated.</summary>
-    public Stamp Clock { get; private init; }
-
-    /// <summary>Adds a clock to a sealed message.</summary>
-    public static byte[] WithClock(ReadOnlySpan<byte> message, Stamp clock)
-    {
-        Span<byte> stamp = stackalloc byte[sizeof(ulong)];
-        BinaryPrimitives.WriteUInt64LittleEndian(stamp, clock.Value);
-        return [.. message[..(HeadBytes - 1)], (byte)(message[HeadBytes - 1] | ClockFlag), .. stamp, .. message[HeadBytes..]];
-    }
+    /// <summary>The responder's <see cref="IPartitionStore.SeenIn"/> after it read the records.</summary>
+    public VersionVector Seen { get; init; } = new();
 
     /// <summary>Adds a chunk to those of a message.</summary>
     public static void Add(RecordWriter chunks, ReadOnlySpan<byte> chunk)
@@ -250,34 +241,27 @@ internal readonly record struct RecordsMessage(uint Round, ushort Partition, uin
         chunks.WriteBytes(chunk);
     }
 
-    /// <summary>A message of chunks, with room for <see cref="Seal"/>.</summary>
-    public static byte[] Around(ReadOnlySpan<byte> chunks)
+    public byte[] ToArray(ReadOnlySpan<byte> chunks)
     {
-        byte[] message = GC.AllocateUninitializedArray<byte>(HeadBytes + chunks.Length);
-        chunks.CopyTo(message.AsSpan(HeadBytes));
+        byte[] message = GC.AllocateUninitializedArray<byte>(HeadBytes + Seen.EncodedLength + chunks.Length);
+        message[0] = (byte)MessageKind.Records;
+        BinaryPrimitives.WriteUInt32LittleEndian(message.AsSpan(1), Round);
+        BinaryPrimitives.WriteUInt16LittleEndian(message.AsSpan(5), Partition);
+        BinaryPrimitives.WriteUInt32LittleEndian(message.AsSpan(7), Number);
+        message[11] = IsLast ? (byte)1 : (byte)0;
+        Seen.Write(message.AsSpan(HeadBytes));
+        chunks.CopyTo(message.AsSpan(message.Length - chunks.Length));
         return message;
     }
 
-    /// <summary>Writes what comes before the chunks.</summary>
-    public void Seal(Span<byte> message)
+    public static RecordsMessage Read(ref RecordReader reader, ReadOnlySpan<byte> message, out ReadOnlySpan<byte> chunks)
     {
-        message[0] = (byte)MessageKind.Records;
-        BinaryPrimitives.WriteUInt32LittleEndian(message[1..], Round);
-        BinaryPrimitives.WriteUInt16LittleEndian(message[5..], Partition);
-        BinaryPrimitives.WriteUInt32LittleEndian(message[7..], Number);
-        message[11] = IsLast ? (byte)1 : (byte)0;
-    }
-
-    public static RecordsMessage Read(ref RecordReader reader, out ReadOnlySpan<byte> chunks)
-    {
-        (uint round, ushort partition, uint number, byte flags) =
-            (reader.ReadUInt32(), PartitionCodec.Partition(ref reader), reader.ReadUInt32(), reader.ReadByte());
-        var message = new RecordsMessage(round, partition, number, IsLast: (flags & ~ClockFlag) != 0)
+        var records = new RecordsMessage(reader.ReadUInt32(), PartitionCodec.Partition(ref reader), reader.ReadUInt32(), reader.ReadByte() != 0)
         {
-            Clock = (flags & ClockFlag) != 0 ? new Stamp(reader.ReadUInt64()) : Stamp.Zero,
+            Seen = Vectors.Read(ref reader, message),
         };
         chunks = reader.ReadRest();
-        return message;
+        return records;
     }
 }
 

@@ -38,6 +38,9 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
     private readonly List<RootRow> _rows = [];
     private PartitionSet _here = PartitionSet.None;
     private PartitionSet? _settled;
+
+    // What a round has waited for in vain. Held partitions are not repaired until the streams have delivered it.
+    private VersionVector? _lagging;
     private Task? _listing;
     private KeysMessage? _listed;
     private uint _round;
@@ -58,7 +61,6 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
     private bool _wasRefused;
     private bool _wantedVectors;
     private bool _isRoutine;
-    private bool _yieldsToStreams;
     private bool _addsOnly;
     private long _now;
 
@@ -88,7 +90,7 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
     public void Start(long now, uint firstRound)
     {
         Stop();
-        (_round, _overdue, _slowness) = (firstRound, null, 0);
+        (_round, _overdue, _slowness, _lagging) = (firstRound, null, 0, null);
         _targets.Clear();
         _unsaid.Clear();
         Additions.Reset();
@@ -153,9 +155,6 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
         _here = shared.Here;
         Additions.BeginRound();
         _isRoutine = !wantsVectors && !shared.HasHoles;
-
-        // The additions of writes since the pass come by stream.
-        _yieldsToStreams = (_isRoutine || Additions.HasCompleted) && options.Fault != ExchangeFault.OvertakeStreams;
         _candidates.BeginRound(isBehind: wantsVectors || shared.HasHoles, isFlooded, _here);
 
         // What the peer cannot tell today is asked less and less often.
@@ -265,6 +264,13 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
             (_allAt, _vectorsAt, _vectorsPause) = (now, now, options.CompareMilliseconds);
         }
 
+        _lagging = _lagging is null || AwaitStreams(_lagging) ? null : _lagging;
+        bool changesHeld = verdict.Flushes.Count > 0 || (_lagging is null && verdict.Same.Any(same => same.Partitions.Any(replica.Holdings.IsHeld)));
+        AfterStreams(changesHeld ? verdict.Known : null, at => Join(verdict, at), now);
+    }
+
+    private void Join(VerdictMessage verdict, long now)
+    {
         bool hasFlushes = true;
         bool joinFlushes()
         {
@@ -314,7 +320,7 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
             {
                 _candidates.Remove(partition);
                 _agreed[partition] = _asked.VersionOf(partition);
-                if (IsUnchanged(partition) && !_addsOnly)
+                if (IsConfirmed(partition) && !_addsOnly)
                 {
                     shared.Agree(partition, now);
                 }
@@ -325,7 +331,7 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
         foreach ((VersionVector applied, IReadOnlyList<ushort> partitions) in _addsOnly ? [] : verdict.Same)
         {
             ushort[] still = [.. partitions.Where(partition => !differing.Contains(partition) && IsStill(partition))];
-            ushort[] unchanged = [.. still.Where(IsUnchanged)];
+            ushort[] unchanged = [.. still.Where(IsConfirmed)];
             Adopt(unchanged, applied);
             if (unchanged.Length < still.Length)
             {
@@ -388,26 +394,44 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
     }
 
     /// <summary>Joins records of the peer; <see cref="NextAnswer"/> says so.</summary>
-    /// <remarks>Routine repair first lets the streams deliver what was in flight when the records were read. It would otherwise apply
-    /// one partition's part of a transaction early.</remarks>
-    public void Take(RecordsMessage records, ReadOnlySpan<byte> chunks, Func<Stamp, bool> awaitWriters, long now)
+    public void Take(RecordsMessage records, ReadOnlySpan<byte> chunks, long now)
     {
         ReadOnlyMemory<byte> kept = Applies.Retain(chunks);
-        bool isReady()
+        bool isHeld = IsAwaited(records.Round, now) && replica.Holdings.IsHeld(records.Partition);
+        AfterStreams(isHeld ? records.Seen : null, at => Join(records, kept, at), now);
+    }
+
+    /// <summary>Lets the streams deliver what the peer had seen, before anything is removed or adopted. Repair would otherwise apply
+    /// one partition's part of a move or a transaction early. If they take too long, the round ends, since the peer's later messages wait too.</summary>
+    private void AfterStreams(VersionVector? seen, Action<long> join, long now)
+    {
+        bool isReady() => seen is null || !_isUnderWay || AwaitStreams(seen);
+        void conclude(long at)
         {
-            _yieldsToStreams &= _now - now < options.CompareMilliseconds;
-            return !_yieldsToStreams || !_isUnderWay || kept.IsEmpty || shared.IsUrgent(records.Partition) || awaitWriters(records.Clock);
+            if (isReady())
+            {
+                join(at);
+                return;
+            }
+
+            (_lagging, _patience) = (_lagging ?? seen, Math.Min(2 * _patience, options.CompareTimeoutMilliseconds));
+            GiveUp(at);
         }
 
         if (isReady())
         {
-            Join(records, kept, now);
+            join(now);
         }
         else
         {
-            Applies.Post(new ApplyJob(at => Join(records, kept, at)) { IsReady = isReady }, now);
+            Applies.Post(new ApplyJob(conclude) { IsReady = () => isReady() || _now - now >= _patience }, now);
         }
     }
+
+    private bool AwaitStreams(VersionVector seen) =>
+        _addsOnly || options.Fault is ExchangeFault.OvertakeStreams or ExchangeFault.RemoveEarly || Additions.AwaitStreams(seen);
+
+    private bool AwaitsLaggingStream(ushort partition) => _lagging is not null && replica.Holdings.IsHeld(partition);
 
     private void Join(RecordsMessage records, ReadOnlyMemory<byte> chunks, long now)
     {
@@ -527,7 +551,8 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
         bool wantsRemovals = shared.IsGivenUp(buckets.Partition) ||
             (buckets.HasRemovals && (shared.MayOffer || _partitions.IsBehind(buckets.Partition, buckets.Applied)));
         var open = new OpenPartition(buckets.Applied, watch, PagesOf(buckets, differing));
-        if (differing.AsSpan().IndexOfAnyExcept((byte)0) < 0 && (_addsOnly || !wantsRemovals))
+        if (differing.AsSpan().IndexOfAnyExcept((byte)0) < 0 && (_addsOnly || !wantsRemovals) &&
+            (!replica.Holdings.IsHeld(buckets.Partition) || AwaitStreams(buckets.Applied)))
         {
             Finish(buckets.Partition, open, now);
             return;
@@ -561,12 +586,13 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
 
     /// <summary>Leaves a partition to a later round if the difference may end by itself.</summary>
     private bool TryPostpone(BucketsMessage buckets, byte[] differing) =>
-        (!buckets.HasUncoveredWrites && TryLeaveToStreams(buckets.Partition, buckets.Applied)) ||
+        (!buckets.HasUncoveredWrites && TryLeaveToStreams(buckets.Partition, buckets.Applied)) || AwaitsLaggingStream(buckets.Partition) ||
         (IsRoutine(buckets) && _candidates.IsChanging(buckets.Partition, buckets.Sums, differing));
 
     /// <summary>Whether nobody waits for the repair of a partition, and nothing shows that the streams will fail to deliver.</summary>
-    private bool IsRoutine(BucketsMessage buckets) => _isRoutine && _yieldsToStreams && !_wantedVectors && !buckets.HasUncoveredWrites &&
-        !shared.IsUrgent(buckets.Partition) && !shared.IsRequested(buckets.Partition) && !shared.IsGivenUp(buckets.Partition);
+    private bool IsRoutine(BucketsMessage buckets) => _isRoutine && !_wantedVectors && !buckets.HasUncoveredWrites &&
+        !shared.IsUrgent(buckets.Partition) && !shared.IsRequested(buckets.Partition) && !shared.IsGivenUp(buckets.Partition) &&
+        options.Fault != ExchangeFault.OvertakeStreams;
 
     private KeyListPages PagesOf(BucketsMessage buckets, byte[] differing)
     {
@@ -629,8 +655,9 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
         return isEven;
     }
 
-    /// <summary>Whether a partition is as it was when it was asked for.</summary>
-    private bool IsUnchanged(ushort partition) => _partitions.VersionOf(partition) == _asked.VersionOf(partition);
+    /// <summary>Whether a partition that equalled the peer's is as it was when it was asked for, and may adopt the peer's vector.</summary>
+    private bool IsConfirmed(ushort partition) =>
+        _partitions.VersionOf(partition) == _asked.VersionOf(partition) && !(_wantedVectors && AwaitsLaggingStream(partition));
 
     /// <summary>What is under way does not count any more.</summary>
     private void Close()
@@ -734,7 +761,7 @@ internal enum ExchangeFault
     /// <summary>A node that starts waits only for those that it has heard of since.</summary>
     ForgetPeers,
 
-    /// <summary>Routine repair does not wait for the streams.</summary>
+    /// <summary>Repair does not wait for the streams.</summary>
     OvertakeStreams,
 
     /// <summary>Repair joins removals without a pass for the additions.</summary>

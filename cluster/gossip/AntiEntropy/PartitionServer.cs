@@ -271,7 +271,7 @@ internal sealed class PartitionServer(IReplica replica, PeerPartitions shared, R
         {
             bool isDue = now - _silentSince >= options.CompareMilliseconds / 2;
             _silentSince = isDue ? now : _silentSince;
-            return isDue && _served.TryPeek(out ServedPartition? waiting) ? Seal(waiting, RecordsMessage.Around([]), isLast: false) : null;
+            return isDue && _served.TryPeek(out ServedPartition? waiting) ? Seal(waiting, [], isLast: false) : null;
         }
 
         _silentSince = now;
@@ -321,7 +321,7 @@ internal sealed class PartitionServer(IReplica replica, PeerPartitions shared, R
                     RecordsMessage.Add(_chunks, served.Chunks.Current.Span);
                 }
 
-                served.Pieces.Enqueue(RecordsMessage.Around(_chunks.Written));
+                served.Pieces.Enqueue(_chunks.Written.ToArray());
                 left -= _chunks.Length;
                 _chunks.Clear();
             }
@@ -332,10 +332,10 @@ internal sealed class PartitionServer(IReplica replica, PeerPartitions shared, R
 
     private byte[] Seal(ServedPartition served, byte[] piece, bool isLast)
     {
-        _inFlight.Enqueue(piece.Length);
-        _inFlightBytes += piece.Length;
-        new RecordsMessage(_round, served.Partition, served.Sent++, isLast).Seal(piece);
-        return piece;
+        byte[] message = new RecordsMessage(_round, served.Partition, served.Sent++, isLast) { Seen = _partitions.SeenIn(served.Partition) }.ToArray(piece);
+        _inFlight.Enqueue(message.Length);
+        _inFlightBytes += message.Length;
+        return message;
     }
 
     private enum ReadState

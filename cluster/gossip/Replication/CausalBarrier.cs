@@ -130,8 +130,15 @@ internal sealed class CausalBarrier(IReplica replica, IStreamProgress streams, l
     /// <summary>The same for the writes that a vector covers.</summary>
     public bool Await(VersionVector cut) => cut.Entries.Aggregate(true, (hasAll, write) => Await(write.Key, write.Value) && hasAll);
 
-    /// <summary>The same for all writes of the region up to a timestamp.</summary>
-    public bool AwaitAll(Stamp through) => streams.ConnectedWriters.Aggregate(true, (hasAll, writer) => Await(writer, through) && hasAll);
+    /// <summary>Asks a connected peer of any region, once, to stream its writes up to a timestamp.</summary>
+    public void Request(ushort node, Stamp through)
+    {
+        if (_connected.TryGetValue(node, out (long Position, Stamp Through) asked) && asked.Through < through)
+        {
+            _connected[node] = (asked.Position, through);
+            RequestClosed(node, through);
+        }
+    }
 
     /// <summary>Runs an action once all peers' writes up to now are applied. Any thread may call it; concurrent calls share a round.
     /// </summary>
@@ -174,6 +181,8 @@ internal sealed class CausalBarrier(IReplica replica, IStreamProgress streams, l
         wake();
     }
 
+    private bool AwaitAll(Stamp through) => streams.ConnectedWriters.Aggregate(true, (hasAll, writer) => Await(writer, through) && hasAll);
+
     private bool Await(Origin writer, Stamp through)
     {
         if (replica.History.AppliedOf(writer) >= through)
@@ -187,12 +196,7 @@ internal sealed class CausalBarrier(IReplica replica, IStreamProgress streams, l
             return writer != replica.Origin || through > replica.History.Clock.Last;
         }
 
-        if (_connected[writer.Node] is var asked && asked.Through < through)
-        {
-            _connected[writer.Node] = (asked.Position, through);
-            RequestClosed(writer.Node, through);
-        }
-
+        Request(writer.Node, through);
         return false;
     }
 

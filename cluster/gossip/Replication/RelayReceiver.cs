@@ -67,14 +67,8 @@ internal sealed class RelayReceiver(
     public bool IsCatchingUpWith(StatusMessage peer) => _sources.Exists(source =>
         !source.HasFailed && replica.Applied[source.Origin] < Stamp.Min(source.Target, peer.Applied[source.Origin]));
 
-    /// <summary>Whether the relays have delivered what their sources had at a timestamp. If not, they are asked.</summary>
-    public bool Await(Stamp clock)
-    {
-        List<RelaySource> behind = _sources.FindAll(source => !source.HasFailed && replica.Applied[source.Origin] < clock &&
-            !_sources.Exists(other => other.Origin == source.Origin && other.CurrentAt > clock));
-        behind.ForEach(static source => source.MayHaveMore = true);
-        return behind.Count == 0;
-    }
+    /// <summary>Asks for an origin's entries without waiting for a status that offers more.</summary>
+    public void Hurry(Origin origin) => _sources.ForEach(source => source.MayHaveMore |= source.Origin == origin && !source.HasFailed);
 
     public void Tick(long now)
     {

@@ -50,20 +50,19 @@ internal sealed class RelaySender(IReplica replica, ReplicationOptions options)
             return null;
         }
 
-        Stamp clock = replica.History.Clock.Tick();
         _message.Clear();
         _entries.Clear();
         if (start < 0 || replica.Relay.Read(request.Origin, request.After, request.Wanted, from, options.BatchBytes, _entries) is not { } range)
         {
             Stop();
-            new RelayBatchMessage(request.Id, new JournalRange(request.Position, request.Position, Stamp.Zero), clock, RelayEnd.Refused).Write(_message);
+            new RelayBatchMessage(request.Id, new JournalRange(request.Position, request.Position, Stamp.Zero), RelayEnd.Refused).Write(_message);
             return _message.ToArray();
         }
 
         _credit -= Math.Max(_entries.Length, (range.To - from) / ScanFactor);
         RelayEnd reason = range.To >= end ? RelayEnd.Journal : _credit <= 0 || range.To == from ? RelayEnd.Window : RelayEnd.None;
         _request = reason == RelayEnd.None ? request with { Position = range.To } : null;
-        new RelayBatchMessage(request.Id, range with { From = request.Position }, clock, reason).Write(_message);
+        new RelayBatchMessage(request.Id, range with { From = request.Position }, reason).Write(_message);
         HeapRoom.OfProcess.Pace(_entries.Length);
         byte[] batch = [.. _message.Written, .. _entries.Written];
 

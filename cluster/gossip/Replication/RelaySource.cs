@@ -44,9 +44,6 @@ internal sealed class RelaySource(PeerSession peer, Origin origin, IReplica repl
     /// <summary>Whether the last answer filled its window.</summary>
     public bool IsLagging { get; private set; }
 
-    /// <summary>This node has applied all entries that the peer had journaled when its clock showed this timestamp.</summary>
-    public Stamp CurrentAt { get; private set; }
-
     /// <summary>Whether this source is expected to advance a version vector.</summary>
     public bool Delivers(VersionVector own) => !HasFailed && Offered > own[origin];
 
@@ -124,7 +121,7 @@ internal sealed class RelaySource(PeerSession peer, Origin origin, IReplica repl
         }
         else if (batch.End == RelayEnd.Journal)
         {
-            (_request, IsLagging, CurrentAt, DueAt) = (null, false, batch.Clock, now + options.AcknowledgeMilliseconds);
+            (_request, IsLagging, DueAt) = (null, false, now + options.AcknowledgeMilliseconds);
         }
     }
 

@@ -274,6 +274,7 @@ internal sealed class Replicator(
             session.Receiver.ObstacleChanged = UpdateWriters;
             session.Comparison.Additions.IsStreamed = origin =>
                 (IsConnectedWriter(origin) && _sessions[origin.Node].Receiver.HasBegun) || Relays.Follows(origin, session.Status);
+            session.Comparison.Additions.Hurry = Hurry;
             _sessions.Add(node, session);
             _ordered = [.. _sessions.Values.OrderBy(one => one.Node)];
         }
@@ -356,8 +357,7 @@ internal sealed class Replicator(
         while (_budget.HasRoom(now) && session.Server.Next(now) is { } records)
         {
             _budget.Spend(records.Length);
-            bool hasClock = !_joining.Contains(session.Node);
-            Send(session, Lane.Bulk, hasClock ? RecordsMessage.WithClock(records, replica.History.Clock.Last) : records);
+            Send(session, Lane.Bulk, records);
         }
     }
 
@@ -381,7 +381,15 @@ internal sealed class Replicator(
         Relays.Disconnect(session);
     }
 
-    private bool AwaitWriters(Stamp through) => Relays.Await(through) & Barrier.AwaitAll(through);
+    /// <summary>Asks for an origin's writes up to a dot, which its stream or relay might otherwise confirm only with a heartbeat.</summary>
+    private void Hurry(Dot write)
+    {
+        Relays.Hurry(write.Origin);
+        if (IsConnectedWriter(write.Origin))
+        {
+            Barrier.Request(write.Origin.Node, write.Stamp);
+        }
+    }
 
     private void SendAnswers(PeerSession session, long now)
     {
@@ -512,9 +520,9 @@ internal sealed class Replicator(
                 session.Server.Take(KeysMessage.Read(ref reader));
                 break;
             case MessageKind.Records:
-                RecordsMessage records = RecordsMessage.Read(ref reader, out ReadOnlySpan<byte> chunks);
+                RecordsMessage records = RecordsMessage.Read(ref reader, message, out ReadOnlySpan<byte> chunks);
                 Load.DownloadFrom(session.Node)?.Take(records, chunks, now);
-                session.Comparison.Take(records, chunks, AwaitWriters, now);
+                session.Comparison.Take(records, chunks, now);
                 SendAnswers(session, now);
                 break;
             case MessageKind.Joined:

@@ -25,12 +25,11 @@ internal readonly record struct RelayRequestMessage(uint Id, Origin Origin, Stam
         reader.ReadUInt32(), new Origin(reader.ReadUInt32()), new Stamp(reader.ReadUInt64()), reader.ReadInt64(), PartitionSet.Read(ref reader));
 }
 
-/// <summary><c>kind u8 | id u32 | from i64 | to i64 | closed u64 | clock u64 | end u8 | entries to the end</c></summary>
+/// <summary><c>kind u8 | id u32 | from i64 | to i64 | closed u64 | end u8 | entries to the end</c></summary>
 /// <param name="Id">That of the request.</param>
 /// <param name="Range">It begins at the request's position, or where the previous batch ended.</param>
-/// <param name="Clock">The sender's clock before it read the batch.</param>
 /// <param name="End">Whether and why it is the last one.</param>
-internal readonly record struct RelayBatchMessage(uint Id, JournalRange Range, Stamp Clock, RelayEnd End)
+internal readonly record struct RelayBatchMessage(uint Id, JournalRange Range, RelayEnd End)
 {
     /// <summary>Writes all but the entries.</summary>
     public void Write(RecordWriter writer)
@@ -40,7 +39,6 @@ internal readonly record struct RelayBatchMessage(uint Id, JournalRange Range, S
         writer.WriteInt64(Range.From);
         writer.WriteInt64(Range.To);
         writer.WriteUInt64(Range.Closed.Value);
-        writer.WriteUInt64(Clock.Value);
         writer.WriteByte((byte)End);
     }
 
@@ -48,7 +46,7 @@ internal readonly record struct RelayBatchMessage(uint Id, JournalRange Range, S
     {
         var batch = new RelayBatchMessage(
             reader.ReadUInt32(), new JournalRange(reader.ReadInt64(), reader.ReadInt64(), new Stamp(reader.ReadUInt64())),
-            new Stamp(reader.ReadUInt64()), (RelayEnd)reader.ReadByte());
+            (RelayEnd)reader.ReadByte());
         entries = reader.ReadBytes(reader.Remaining);
         return Enum.IsDefined(batch.End) ? batch : throw new RecordFormatException("invalid end of a relayed batch");
     }

@@ -87,6 +87,13 @@ internal sealed class PartitionExchange(
 
     public VersionVector AppliedIn(ushort partition) => context.AppliedIn(partition);
 
+    public VersionVector SeenIn(ushort partition)
+    {
+        VersionVector seen = context.Applied.SeenIn(partition) ?? context.Applied.Base;
+        seen.Raise(context.Origin, context.Clock.Last);
+        return seen;
+    }
+
     public bool IsBehind(ushort partition, VersionVector vector) =>
         context.Applied.IsBehind(partition, vector, context.Origin);
 

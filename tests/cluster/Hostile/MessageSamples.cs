@@ -68,7 +68,7 @@ internal sealed class MessageSamples(Node sender, Node receiver)
                     .Write(_message);
                 break;
             case MessageKind.RelayBatch:
-                new RelayBatchMessage(_relay, new JournalRange(0, 0, Stamp.Zero), sender.Replica.History.Clock.Last, RelayEnd.Journal).Write(_message);
+                new RelayBatchMessage(_relay, new JournalRange(0, 0, Stamp.Zero), RelayEnd.Journal).Write(_message);
                 break;
             case MessageKind.Acknowledge:
                 new AcknowledgeMessage(
@@ -103,8 +103,8 @@ internal sealed class MessageSamples(Node sender, Node receiver)
             case MessageKind.Records:
                 var chunks = new RecordWriter();
                 RecordsMessage.Add(chunks, ChunkOf("h:1"));
-                _message.WriteBytes(RecordsMessage.Around(chunks.Written));
-                new RecordsMessage(Round, Partitions[0], Number: 0, IsLast: true).Seal(_message.At(0, _message.Length));
+                _message.WriteBytes(
+                    new RecordsMessage(Round, Partitions[0], Number: 0, IsLast: true) { Seen = sender.Replica.Applied }.ToArray(chunks.Written));
                 break;
             case MessageKind.Joined:
                 new JoinedMessage(Round, Partitions[0], IsLast: true).Write(_message);

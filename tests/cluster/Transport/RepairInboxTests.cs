@@ -16,7 +16,11 @@ public sealed class RepairInboxTests
     {
         await using var sites = new Sites();
         sites.Run("SADD s a");
-        sites.Loses = static (_, message) => message.Bytes[0] == (byte)MessageKind.Batch;
+
+        // The stream never begins, so repair does not wait for it.
+        sites.Loses = static (_, message) => (MessageKind)message.Bytes[0] is MessageKind.Begin or MessageKind.Batch;
+        sites.Part(sites.First, sites.Second);
+        sites.Rejoin(sites.First, sites.Second);
         sites.First.Runner.Run("SET k v");
         sites.Advance(4000);
 

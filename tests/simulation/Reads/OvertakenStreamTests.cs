@@ -1,3 +1,4 @@
+using Marekvs.Cluster.Gossip.AntiEntropy;
 using Marekvs.Cluster.Gossip.Reads;
 using Marekvs.Cluster.Gossip.Wire;
 using Marekvs.Simulation.Tests.Ownership;
@@ -24,7 +25,10 @@ public sealed class OvertakenStreamTests
     public void Copy_HearsOfTheRemoval(RemoversStream stream, bool isPartitionLeased)
     {
         var reads = new ReadOptions { WholePartitionFrom = isPartitionLeased ? 1 : 4096 };
-        using var cluster = new MovingCluster(MovingOptions.Hasty() with { Reads = reads, RetainBytes = 0 }, replicas: 2) { DownAfter = 60_000 };
+
+        // Repair overtakes only streams that are held up or have a gap. Here it may overtake any.
+        SimulationOptions options = MovingOptions.Hasty() with { Reads = reads, RetainBytes = 0, ExchangeFault = ExchangeFault.OvertakeStreams };
+        using var cluster = new MovingCluster(options, replicas: 2) { DownAfter = 60_000 };
         SimulatedNode[] nodes = cluster.Form(4);
         cluster.Settle();
         string key = cluster.Keys("key").First();

@@ -1,6 +1,7 @@
 using System.Reflection;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Crdt;
+using Marekvs.Cluster.Gossip.AntiEntropy;
 using Marekvs.Cluster.Gossip.Wire;
 using Marekvs.Testing;
 
@@ -19,7 +20,7 @@ public sealed class ScratchBufferTests
     [DataRow("SET", "", true)]
     public void LargeValue_AfterReplicationRemoteReadsAndRepair_IsInNoScratchBuffer(string command, string field, bool keepAll)
     {
-        using var story = new Story(replicas: 2, keepAll: keepAll);
+        using var story = new Story(replicas: 2, keepAll: keepAll, exchangeFault: ExchangeFault.OvertakeStreams);
         string key = keepAll ? "key" : story.KeyOf(1);
         HashSet<string> large = [];
         foreach (int node in (int[])[1, 2, 3, 1])

@@ -1,4 +1,5 @@
 using Marekvs.Abstractions.Cluster;
+using Marekvs.Cluster.Gossip.AntiEntropy;
 using Marekvs.Cluster.Gossip.Reads;
 using Marekvs.Cluster.Gossip.Wire;
 using Marekvs.Simulation.Tests.Ownership;
@@ -10,7 +11,9 @@ internal sealed class Story : IDisposable
 {
     private readonly long _until;
 
-    public Story(string fault = nameof(ReadFault.None), int replicas = 1, bool keepAll = false, long copiesStay = 60_000, long heapBytes = long.MaxValue)
+    public Story(
+        string fault = nameof(ReadFault.None), int replicas = 1, bool keepAll = false, long copiesStay = 60_000, long heapBytes = long.MaxValue,
+        ExchangeFault exchangeFault = ExchangeFault.None)
     {
         var reads = new ReadOptions
         {
@@ -20,7 +23,7 @@ internal sealed class Story : IDisposable
             LeaseMilliseconds = copiesStay,
             RenewBeforeMilliseconds = copiesStay / 4,
         };
-        Cluster = new MovingCluster(MovingOptions.AllPartitions with { Reads = reads }, replicas);
+        Cluster = new MovingCluster(MovingOptions.AllPartitions with { Reads = reads, ExchangeFault = exchangeFault }, replicas);
         Cluster.Form(3, keepAll);
         if (!keepAll)
         {

@@ -178,6 +178,6 @@ public sealed class RepairOrderTests
     private static bool IsRecordsOf(ushort partition, byte[] message)
     {
         var reader = new RecordReader(message);
-        return (MessageKind)reader.ReadByte() == MessageKind.Records && RecordsMessage.Read(ref reader, out _).Partition == partition;
+        return (MessageKind)reader.ReadByte() == MessageKind.Records && RecordsMessage.Read(ref reader, message, out _).Partition == partition;
     }
 }
