@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using System.Buffers.Text;
 using System.Globalization;
 using System.Runtime.CompilerServices;
@@ -13,6 +14,8 @@ namespace Marekvs.Abstractions.Resp;
 /// <remarks>Redis documentation, "Redis serialization protocol specification".</remarks>
 public sealed class RespWriter
 {
+    private const ushort LineEnd = '\r' | ('\n' << 8);
+
     private readonly RecordWriter _out;
 
     /// <summary>Creates a writer over its own buffer.</summary>
@@ -116,9 +119,8 @@ public sealed class RespWriter
         int digits = DigitsOf((ulong)value.Length);
         Span<byte> span = _out.Reserve(digits + value.Length + 5);
         WriteHeader(span, (byte)'$', (ulong)value.Length, digits);
+        BinaryPrimitives.WriteUInt16LittleEndian(span[^2..], LineEnd);
         value.CopyTo(span[(digits + 3)..]);
-        span[^2] = (byte)'\r';
-        span[^1] = (byte)'\n';
     }
 
     /// <summary>A byte string from text.</summary>
@@ -274,23 +276,24 @@ public sealed class RespWriter
         WriteHeader(_out.Reserve(digits + 3), prefix, (ulong)number, digits);
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static void WriteHeader(Span<byte> span, byte prefix, ulong number, int digits)
     {
-        span[digits + 2] = (byte)'\n';
-        span[digits + 1] = (byte)'\r';
-        for (int i = digits; i > 0; i--)
+        BinaryPrimitives.WriteUInt16LittleEndian(span[(digits + 1)..], LineEnd);
+        for (int i = digits; i > 1; i--)
         {
             (number, ulong digit) = Math.DivRem(number, 10);
             span[i] = (byte)('0' + digit);
         }
 
-        span[0] = prefix;
+        (span[1], span[0]) = ((byte)('0' + number), prefix);
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static int DigitsOf(ulong number)
     {
         int digits = 1;
-        for (; number >= 10; number /= 10)
+        for (ulong bound = 10; digits < 19 && number >= bound; bound *= 10)
         {
             digits++;
         }

@@ -409,6 +409,7 @@ internal sealed class CallRunner(
     /// <summary>Holds a write back that finds the data at its bound: it waits for the evictor, once, and is refused
     /// when nothing could go. One that has waited for keys was let in before.</summary>
     /// <returns>Null when the write goes on.</returns>
+    [MethodImpl(MethodImplOptions.NoInlining)]
     private ExecuteOutcome? HoldForRoom(CommandFlags flags, RespWriter writer, CallTicket ticket)
     {
         if (ticket.HasRoom is null && data.Allowance.IsExhausted && !ticket.IsBlocked && !ticket.IsOfMaster)
@@ -480,6 +481,7 @@ internal sealed class CallRunner(
         return call.Needs.IsEmpty ? null : ParkForNeeds(call, writer, ticket);
     }
 
+    [MethodImpl(MethodImplOptions.NoInlining)]
     private static ExecuteOutcome TakeBack(
         EngineCall call, int mark, ReadOnlySpan<byte> error, RespWriter writer, CallTicket ticket)
     {
@@ -497,6 +499,7 @@ internal sealed class CallRunner(
     }
 
     /// <summary>Puts a call aside until what it missed is at hand.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
     private ExecuteOutcome ParkForNeeds(EngineCall call, RespWriter writer, CallTicket ticket)
     {
         ticket.Shards |= call.Needs.Shards;
@@ -505,6 +508,7 @@ internal sealed class CallRunner(
     }
 
     /// <summary>Lets a call that lacks copies first try to do without.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
     private bool TryParkForGlance<TWork>(scoped ref TWork work, EngineCall call, CallTicket ticket)
         where TWork : struct, ICallWork, allows ref struct
     {
@@ -633,6 +637,7 @@ internal sealed class CallRunner(
     private List<byte[]> NextKeysOf(EngineCall call, CallTicket ticket) =>
         ticket.NextKeys?.Invoke().ConvertAll(name => StoredName.Of(data.Databases.Spaces[call.Database ?? 0], name)) ?? [];
 
+    [MethodImpl(MethodImplOptions.NoInlining)]
     private ExecuteOutcome BeginRead(LongRead read, RespWriter writer, CallTicket ticket)
     {
         ticket.ReleaseResources();

@@ -587,6 +587,7 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
     }
 
     /// <summary>Undoes what a call did that ends in an error, but for what commands that it ran have written.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
     public void TakeBackFailed()
     {
         if (_kept == default)
@@ -600,6 +601,7 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
     }
 
     /// <summary>Undoes everything the call did.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
     public void TakeBack()
     {
         _effects.Undo();
@@ -700,7 +702,7 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
 
         if (!IsSingle(kind))
         {
-            return Ranges.TryGet(entry, kind, element, out value);
+            return TryGetElement(entry, kind, element, out value);
         }
 
         if (!entry.Value.IsVisible)
@@ -1216,6 +1218,10 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
 
     /// <summary>Whether readers see an element.</summary>
     public bool IsSeen(ElementTree.Position at) => at.IsPacked || IsSeen(at.Unpacked);
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private bool TryGetElement(KeyEntry entry, RecordKind kind, ReadOnlySpan<byte> element, out ElementValue value) =>
+        Ranges.TryGet(entry, kind, element, out value);
 
     [MethodImpl(MethodImplOptions.NoInlining)]
     private bool TryGetWhole(KeyEntry entry, out ElementValue value)

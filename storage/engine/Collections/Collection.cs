@@ -249,7 +249,7 @@ internal sealed class Collection(KeyTypeCatalog types, ElementTree? tree = null)
 
     /// <summary>A collection of the elements of an <see cref="ElementBundle"/>.</summary>
     /// <param name="types">Knows their kinds.</param>
-    /// <param name="elements">Rows or a view; taken over.</param>
+    /// <param name="elements">A view; taken over.</param>
     /// <param name="register">Its time to live.</param>
     /// <param name="hasCounters">See <see cref="HasCounters"/>.</param>
     public static Collection Bundled(KeyTypeCatalog types, ElementTree elements, in RecordState register, bool hasCounters)
@@ -260,9 +260,20 @@ internal sealed class Collection(KeyTypeCatalog types, ElementTree? tree = null)
     }
 
     /// <summary>The same for a new collection whose tree has been opened.</summary>
-    public void BeginBundled(in RecordState register, bool hasCounters)
+    /// <param name="register">Its time to live.</param>
+    /// <param name="hasCounters">See <see cref="HasCounters"/>.</param>
+    /// <param name="counts">The encoded <see cref="Counts"/> of rows; empty for a view.</param>
+    public void BeginBundled(in RecordState register, bool hasCounters, ReadOnlySpan<byte> counts = default)
     {
-        Tree.CountKinds(ref _visible);
+        if (counts.IsEmpty)
+        {
+            Tree.CountKinds(ref _visible);
+        }
+        else
+        {
+            _visible.Read(counts);
+        }
+
         (HasCounters, IsBundled) = (hasCounters, true);
         if (!register.IsEmpty)
         {

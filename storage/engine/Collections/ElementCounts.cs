@@ -1,4 +1,6 @@
+using System.Buffers.Binary;
 using System.Runtime.CompilerServices;
+using Marekvs.Abstractions.Crdt;
 
 namespace Marekvs.Storage.Engine;
 
@@ -6,6 +8,8 @@ namespace Marekvs.Storage.Engine;
 /// counted in the fields, others in an array. Looking through so few is the fastest way to find one.</summary>
 internal struct ElementCounts
 {
+    private const int KindBytes = 1 + sizeof(ushort);
+
     private long _first;
     private long _second;
     private (byte Tag, long Count)[]? _others;
@@ -42,6 +46,7 @@ internal struct ElementCounts
     public readonly bool HasAny(ReadOnlySpan<bool> tags) =>
         (_first > 0 && tags[_firstTag]) || (_second > 0 && tags[_secondTag]) || (_others is not null && HasAnyOther(tags));
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public readonly long Of(byte tag)
     {
         if (_taken > 0 && tag == _firstTag)
@@ -54,15 +59,7 @@ internal struct ElementCounts
             return _second;
         }
 
-        foreach ((byte other, long count) in _others.AsSpan())
-        {
-            if (other == tag)
-            {
-                return count;
-            }
-        }
-
-        return 0;
+        return _others is null ? 0 : OfOther(tag);
     }
 
     public void Add(byte tag, long change)
@@ -82,6 +79,47 @@ internal struct ElementCounts
         }
     }
 
+    /// <summary>Writes the counts of a small collection: <c>kinds u8 | { tag u8 | count u16 }</c>.</summary>
+    public readonly void Write(RecordWriter writer)
+    {
+        Span<byte> bytes = writer.Reserve(1 + (Kinds * KindBytes));
+        bytes[0] = (byte)Kinds;
+        for (int i = 0; i < Kinds; i++)
+        {
+            (bytes[1 + (i * KindBytes)], long count) = this[i];
+            BinaryPrimitives.WriteUInt16LittleEndian(bytes[(2 + (i * KindBytes))..], (ushort)count);
+        }
+    }
+
+    /// <summary>Adds the counts that <see cref="Write"/> has written, if they are not zero.</summary>
+    public void Read(ReadOnlySpan<byte> bytes)
+    {
+        for (int at = 1; at < LengthIn(bytes); at += KindBytes)
+        {
+            if (BinaryPrimitives.ReadUInt16LittleEndian(bytes[(at + 1)..]) is > 0 and ushort count)
+            {
+                Add(bytes[at], count);
+            }
+        }
+    }
+
+    public static int LengthIn(ReadOnlySpan<byte> bytes) => 1 + (bytes[0] * KindBytes);
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private readonly long OfOther(byte tag)
+    {
+        foreach ((byte other, long count) in _others.AsSpan())
+        {
+            if (other == tag)
+            {
+                return count;
+            }
+        }
+
+        return 0;
+    }
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
     private readonly bool HasAnyOther(ReadOnlySpan<bool> tags)
     {
         foreach ((byte tag, long count) in _others.AsSpan())
@@ -95,6 +133,7 @@ internal struct ElementCounts
         return false;
     }
 
+    [MethodImpl(MethodImplOptions.NoInlining)]
     private void AddToOthers(byte tag, long change)
     {
         foreach (ref (byte Tag, long Count) kind in _others.AsSpan())

@@ -1,4 +1,5 @@
 using System.Numerics;
+using System.Runtime.CompilerServices;
 
 namespace Marekvs.Storage.Engine;
 
@@ -100,6 +101,7 @@ internal sealed class ElementLeaf : ElementNode
     public int PlaceOf(int at) => _places[at];
 
     /// <summary>A record that does not.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
     public RecordState UnpackedAt(int at) =>
         !IsInBlock(at) ? AsideAt(at).State : HasBit(_encoded, at) ? EncodedElements.StateAt(Block, _places[at]) : default;
 
@@ -305,6 +307,7 @@ internal sealed class ElementLeaf : ElementNode
     private static ref readonly RecordState PackedFormOf(in RecordState state) => ref state.IsEmpty ? ref SuffixOnly : ref state;
 
     /// <summary>A collection of one leaf is often read whole, which decoding would make twice as slow.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
     private bool Encodes(ReadOnlySpan<byte> suffix, in RecordState state) => (Previous ?? Next) is not null && EncodedElements.CanHold(suffix, state);
 
     private bool IsInBlock(int at) => _places[at] < FirstAside;
@@ -317,6 +320,7 @@ internal sealed class ElementLeaf : ElementNode
         _encoded = WithBit(_encoded, at, IsInBlock(at) && state.Cell is not null);
     }
 
+    [MethodImpl(MethodImplOptions.NoInlining)]
     private byte[] Unfold()
     {
         _row.NoteUnfolded(this);
@@ -361,6 +365,7 @@ internal sealed class ElementLeaf : ElementNode
         return Take(size);
     }
 
+    [MethodImpl(MethodImplOptions.NoInlining)]
     private ushort PutEncoded(ReadOnlySpan<byte> suffix, in RecordState state)
     {
         ReadOnlySpan<byte> content = EncodedElements.Encode(state);
@@ -389,6 +394,7 @@ internal sealed class ElementLeaf : ElementNode
         return (ushort)(_end - size);
     }
 
+    [MethodImpl(MethodImplOptions.NoInlining)]
     private ushort PutAside(in Aside element)
     {
         int free = BitOperations.TrailingZeroCount(~_asideInUse);
@@ -440,6 +446,7 @@ internal sealed class ElementLeaf : ElementNode
 
     /// <summary>Moves the elements into a new block, in order.</summary>
     /// <param name="room">Bytes to be left behind them.</param>
+    [MethodImpl(MethodImplOptions.NoInlining)]
     private void Renew(int room)
     {
         ReadOnlySpan<byte> old = Block;

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
 
@@ -94,6 +95,20 @@ internal sealed partial class ElementTree
 
         private ElementRows Rows => (ElementRows)_holder!;
 
+        /// <summary>Assigns a position. A walk mostly stays in one leaf, and then needs no write barrier.</summary>
+        [MethodImpl(MethodImplOptions.AggressiveInlining)]
+        public static void Set(ref Position field, Position value)
+        {
+            if (field._holder == value._holder)
+            {
+                Unsafe.AsRef(in field._at) = value._at;
+            }
+            else
+            {
+                field = value;
+            }
+        }
+
         /// <summary>The element's name, for which a bundle need not compute the hash.</summary>
         public ReadOnlySpan<byte> NameOf(RecordKind? kind) =>
             _holder is BundleReader bundle ? bundle.NameAt(_at)
@@ -102,14 +117,10 @@ internal sealed partial class ElementTree
         public bool Has(ElementMarks mark) => (Marks & mark) != 0;
 
         /// <summary>What a reader is shown.</summary>
-        public ElementValue ToValue()
-        {
-            ElementValue value = _holder is BundleReader bundle ? bundle.ValueAt(_at)
-                : IsPacked ? PackedElements.ValueAt(Block, Place) : Unpacked.ToValue();
-            return Leaf?.Restamp is { } restamp && restamp.Replaces(value.Dot)
-                ? new ElementValue(value.Payload, value.HasCounter, value.CounterWorth, value.Deadline, restamp.Dot)
-                : value;
-        }
+        public ElementValue ToValue() =>
+            _holder is BundleReader bundle ? bundle.ValueAt(_at)
+            : _holder is ElementLeaf leaf ? ValueIn(leaf)
+            : PackedElements.ValueAt(Rows.Page, Rows.PlaceOf(_at));
 
         /// <summary>The record of a packed element with an empty payload, and the payload in its place.</summary>
         public RecordState ReadHead(out ReadOnlySpan<byte> payload)
@@ -180,6 +191,15 @@ internal sealed partial class ElementTree
             _holder is not ElementLeaf leaf || _at < leaf.Count ? this
             : leaf.Next is null ? default
             : new Position(leaf.Next, 0);
+
+        [MethodImpl(MethodImplOptions.NoInlining)]
+        private ElementValue ValueIn(ElementLeaf leaf)
+        {
+            ElementValue value = leaf.IsPacked(_at) ? PackedElements.ValueAt(leaf.Block, leaf.PlaceOf(_at)) : Unpacked.ToValue();
+            return leaf.Restamp is { } restamp && restamp.Replaces(value.Dot)
+                ? new ElementValue(value.Payload, value.HasCounter, value.CounterWorth, value.Deadline, restamp.Dot)
+                : value;
+        }
 
         private RecordState Restamped(in RecordState state) => Leaf?.Restamp is { } restamp ? restamp.Apply(state) : state;
     }

@@ -79,9 +79,9 @@ internal sealed unsafe class ElementRows
         (Count, _end, _used) = (counters[0], counters[1], counters[2]);
 
         // Nearly every command reads the first and the last element, and most writes append.
-        CacheLines.Fetch(_start + PlaceIn(page, 0), lines: 1);
-        CacheLines.Fetch(_start + PlaceIn(page, Count - 1), lines: 1);
-        CacheLines.Fetch(_start + _end, lines: 1);
+        CacheLines.Fetch(_start + PlaceIn(page, 0));
+        CacheLines.Fetch(_start + PlaceIn(page, Count - 1));
+        CacheLines.Fetch(_start + _end);
     }
 
     /// <summary>Moves the page out of a block or the spare array, into an array of its own.</summary>
@@ -128,29 +128,12 @@ internal sealed unsafe class ElementRows
             middle = !isFirst ? (low + high) >>> 1 : order < 0 && _searched >= 0 ? high : low;
             if (!isFirst && !_isFetched && low <= high)
             {
-                Fetch(page);
+                CacheLines.Fetch(page[..Math.Min(_end, FetchedBytesMax)]);
+                _isFetched = true;
             }
         }
 
         return ~(_searched = low);
-    }
-
-    /// <summary>The row behind the last that has the same tag as a given one.</summary>
-    public int EndOfKindAt(int row, out byte tag)
-    {
-        Span<byte> page = Page;
-        tag = SuffixIn(page, row)[0];
-        (int low, int high) = (row + 1, Count - 1);
-        for (int middle = high; low <= high; middle = (low + high) >>> 1)
-        {
-            (low, high) = SuffixIn(page, middle)[0] == tag ? (middle + 1, high) : (low, middle - 1);
-            if (!_isFetched && low <= high)
-            {
-                Fetch(page);
-            }
-        }
-
-        return low;
     }
 
     /// <returns>False if the record is too complex, or the page is full.</returns>
@@ -241,13 +224,6 @@ internal sealed unsafe class ElementRows
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private ReadOnlySpan<byte> SuffixIn(Span<byte> page, int row) => PackedElements.SuffixAt(page, PlaceIn(page, row));
-
-    [MethodImpl(MethodImplOptions.NoInlining)]
-    private void Fetch(Span<byte> page)
-    {
-        CacheLines.Fetch(page[..Math.Min(_end, FetchedBytesMax)]);
-        _isFetched = true;
-    }
 
     private void WriteCounters(Span<byte> page, int end)
     {

@@ -161,29 +161,8 @@ internal sealed partial class ElementTree
     public Position Add(
         Position missed, ReadOnlySpan<byte> suffix, in RecordState state, ElementMarks marks, bool isQueued = false)
     {
-        int at = ~missed.Index;
-        Invariant.That(at >= 0, "an element is added once");
-        if (missed.Leaf is not { } leaf)
-        {
-            return AddRow(at, suffix, state, marks);
-        }
-
-        if (leaf.IsFull)
-        {
-            MakeRoomBeside(leaf);
-            ElementLeaf right = leaf.SplitFor(at);
-            PutBehind(leaf, right, right.Count > 0 ? right.FirstSuffix : suffix);
-            if (isQueued && Count >= FoldedFrom && (leaf.IsFull || right.IsFull))
-            {
-                (leaf.IsFull ? leaf : right).Fold();
-            }
-
-            (leaf, at) = at > leaf.Count || leaf.IsFull ? (right, at - leaf.Count) : (leaf, at);
-        }
-
-        leaf.Insert(at, suffix, state, marks);
-        Count++;
-        return new Position(leaf, at);
+        Invariant.That(missed.Index < 0, "an element is added once");
+        return missed.Leaf is { } leaf ? AddToLeaf(leaf, ~missed.Index, suffix, state, marks, isQueued) : AddRow(~missed.Index, suffix, state, marks);
     }
 
     /// <summary>Gives an element another record.</summary>
@@ -346,13 +325,12 @@ internal sealed partial class ElementTree
         }
     }
 
-    /// <summary>Adds the elements of each kind to counts. They are rows or a view.</summary>
+    /// <summary>Adds the elements of a view to counts.</summary>
     public void CountKinds(ref ElementCounts counts)
     {
-        for (int row = 0, end; row < Count; row = end)
+        foreach (BundleSection section in _view!.Sections)
         {
-            end = _view is null ? Rows.EndOfKindAt(row, out byte tag) : _view.EndOfKindAt(row, out tag);
-            counts.Add(tag, end - row);
+            counts.Add(section.Tag, section.Count);
         }
     }
 
@@ -525,6 +503,27 @@ internal sealed partial class ElementTree
     /// <summary>Adds an element behind all others.</summary>
     private void Append(ReadOnlySpan<byte> suffix, in RecordState state, ElementMarks marks) =>
         Add(_root is null ? Flat(~Count) : Last().Leaf is { } leaf ? new Position(leaf, ~leaf.Count) : Find(suffix), suffix, state, marks);
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private Position AddToLeaf(ElementLeaf leaf, int at, ReadOnlySpan<byte> suffix, in RecordState state, ElementMarks marks, bool isQueued)
+    {
+        if (leaf.IsFull)
+        {
+            MakeRoomBeside(leaf);
+            ElementLeaf right = leaf.SplitFor(at);
+            PutBehind(leaf, right, right.Count > 0 ? right.FirstSuffix : suffix);
+            if (isQueued && Count >= FoldedFrom && (leaf.IsFull || right.IsFull))
+            {
+                (leaf.IsFull ? leaf : right).Fold();
+            }
+
+            (leaf, at) = at > leaf.Count || leaf.IsFull ? (right, at - leaf.Count) : (leaf, at);
+        }
+
+        leaf.Insert(at, suffix, state, marks);
+        Count++;
+        return new Position(leaf, at);
+    }
 
     private Position AddRow(int row, ReadOnlySpan<byte> suffix, in RecordState state, ElementMarks marks)
     {

@@ -29,10 +29,9 @@ internal sealed class ElementVerbs(
 
     public bool TryGet(KeyEntry entry, RecordKind kind, ReadOnlySpan<byte> element, out ElementValue value)
     {
-        if (call.Direct.IsActive && call.Direct.TryReadElement(entry, Suffix(kind, element), out RecordState stored))
+        if (call.Direct.IsActive && TryGetDirectly(entry, kind, element, out value) is bool isSeen)
         {
-            value = call.IsSeen(stored) ? stored.ToValue() : default;
-            return call.IsSeen(stored);
+            return isSeen;
         }
 
         value = default;
@@ -570,6 +569,15 @@ internal sealed class ElementVerbs(
                 yield return new StoredElement(walk.Suffix, walk.State);
             }
         }
+    }
+
+    /// <returns>Null if memory knows the element.</returns>
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private bool? TryGetDirectly(KeyEntry entry, RecordKind kind, ReadOnlySpan<byte> element, out ElementValue value)
+    {
+        bool isRead = call.Direct.TryReadElement(entry, Suffix(kind, element), out RecordState stored);
+        value = call.IsSeen(stored) ? stored.ToValue() : default;
+        return isRead ? call.IsSeen(stored) : null;
     }
 
     /// <summary>A record that is only read. It must be found whenever <see cref="TryGet"/> finds it.</summary>

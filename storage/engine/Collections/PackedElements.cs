@@ -151,6 +151,7 @@ internal static class PackedElements
     }
 
     /// <summary>What a reader is shown of an element; the payload lies in the block.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
     public static ElementValue ValueAt(ReadOnlySpan<byte> block, int at)
     {
         var element = new Element(block, at);

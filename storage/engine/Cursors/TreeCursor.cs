@@ -70,10 +70,13 @@ internal sealed class TreeCursor(ICursorContext call) : RecordCursor(call, kind:
             return false;
         }
 
-        _current = _next;
-        _next = _reverse ? _next.Previous() : _next.Next();
+        ElementTree.Position.Set(ref _current, _next);
+        ElementTree.Position.Set(ref _next, _reverse ? _next.Previous() : _next.Next());
         return true;
     }
+
+    /// <remarks>Readers see every element of rows and bundles.</remarks>
+    public override bool MoveNext() => _next.Leaf is null && _removed.Length == 0 ? Step() : base.MoveNext();
 
     protected override bool StepOverTombstones()
     {

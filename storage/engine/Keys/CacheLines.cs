@@ -30,14 +30,26 @@ internal static unsafe class CacheLines
     /// <summary>Fetches all lines of a span.</summary>
     public static void Fetch(Span<byte> bytes) => Fetch((byte*)Unsafe.AsPointer(ref MemoryMarshal.GetReference(bytes)), 1 + (bytes.Length / LineBytes));
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public static void Fetch(byte* address)
+    {
+        if (Sse.IsSupported)
+        {
+            Sse.Prefetch0(address);
+        }
+    }
+
     /// <summary>Fetches lines from an address on.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static void Fetch(byte* address, int lines)
     {
         // An address without memory costs a walk through the page tables each time.
-        for (int i = 0; Sse.IsSupported && address is not null && i < lines; i++)
+        if (Sse.IsSupported && address is not null)
         {
-            Sse.Prefetch0(address + (i * LineBytes));
+            for (byte* end = address + (lines * LineBytes); address < end; address += LineBytes)
+            {
+                Sse.Prefetch0(address);
+            }
         }
     }
 }

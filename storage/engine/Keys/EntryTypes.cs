@@ -16,10 +16,16 @@ internal static class EntryTypes
 
         // Any independent element determines the type, not only the counted ones: a stream that is deleted on one node and
         // appended to on another keeps entries without a head.
-        KeyType? first = null;
-        for (int i = 0; i < entry.Elements?.Counts.Kinds; i++)
+        if (entry.Elements is not { } elements)
         {
-            (byte tag, long count) = entry.Elements.Counts[i];
+            return null;
+        }
+
+        KeyType? first = null;
+        ref readonly ElementCounts counts = ref elements.Counts;
+        for (int i = counts.Kinds - 1; i >= 0; i--)
+        {
+            (byte tag, long count) = counts[i];
             first = count > 0 ? types.Shown(first, tag) : first;
         }
 

@@ -15,7 +15,8 @@ namespace Marekvs.Storage.Engine;
 /// counter:   stamp u64 | origin u32 | under flag 08: stamp of the deadline u64
 ///            | signed varints: how much older its generation is, total
 /// row:       the record as the store has it
-/// elements:  under flag 08: BlockRegister | ElementBundle, or: measured bytes u16 | their bundle's u16 | ElementRows
+/// elements:  under flag 08: BlockRegister | ElementBundle, or: measured bytes u16 | their bundle's u16
+///            | ElementCounts | ElementRows
 /// flags:     bits 0 and 1 the kind of content | 04 some element counts, or once did | 08 has a deadline
 ///            | 10 this node never wrote the key | 20 it wrote later than the content says
 ///            | 40 used since the hand passed | 80 the rows of its bundle have not been validated
@@ -363,17 +364,20 @@ internal sealed class KeyBlock(KeyTypeCatalog types)
         }
 
         Collection elements = entry.Elements = into.TakeElements(isWritten);
+        ReadOnlySpan<byte> counts = [];
         if (HasRows(block))
         {
             elements.Tree.Measured = (BinaryPrimitives.ReadUInt16LittleEndian(content), BinaryPrimitives.ReadUInt16LittleEndian(content[sizeof(ushort)..]));
-            elements.Tree.Open(blocks, into.Block, LengthIn(block) - content.Length + MeasureBytes, content.Length - MeasureBytes);
+            counts = content[MeasureBytes..];
+            int length = counts.Length - ElementCounts.LengthIn(counts);
+            elements.Tree.Open(blocks, into.Block, LengthIn(block) - length, length);
         }
         else
         {
             elements.Tree.Open(into.Reader.Open(types, content));
         }
 
-        elements.BeginBundled(register, HasCounters(block));
+        elements.BeginBundled(register, HasCounters(block), counts);
     }
 
     private int MeasureValue(KeyEntry entry)
@@ -418,6 +422,7 @@ internal sealed class KeyBlock(KeyTypeCatalog types)
             _flags = Flags.Elements | HistoryOf(entry, newest: default);
             _content.WriteUInt16((ushort)elements.Tree.Measured.Tree);
             _content.WriteUInt16((ushort)elements.Tree.Measured.Bundle);
+            elements.Counts.Write(_content);
             return _content.Length;
         }
 

@@ -1,4 +1,5 @@
 using System.IO.Hashing;
+using System.Runtime.CompilerServices;
 using System.Text;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Records;
@@ -146,8 +147,9 @@ public sealed class KeyTypeCatalog
     internal KeyType? TypeOf(byte tag) => _typeOfTag[tag];
 
     /// <summary>Which type a collection shows that has an element with a tag besides those of some type.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     internal KeyType? Shown(KeyType? other, byte tag) =>
-        IsContent(tag) && _typeOfTag[tag] is { } type && !(other?.Order <= type.Order) ? type : other;
+        IsContent(tag) && _typeOfTag[tag] is { } type && (other is null || type.Order < other.Order) ? type : other;
 
     /// <summary>The type with an order, or null.</summary>
     internal KeyType? TypeOfOrder(byte order) => _types.Find(type => type.Order == order);

@@ -35,10 +35,18 @@ internal unsafe ref struct Prefetches(Span<nint> room)
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public void Add(byte* address, int lines)
     {
-        for (int i = 0; address is not null && i < lines && (uint)_count < (uint)_lines.Length; i++)
+        if (address is null || lines > _lines.Length - _count)
         {
-            _lines[_count++] = (nint)address + (i * CacheLines.LineBytes);
+            return;
         }
+
+        foreach (ref nint line in _lines.Slice(_count, lines))
+        {
+            line = (nint)address;
+            address += CacheLines.LineBytes;
+        }
+
+        _count += lines;
     }
 
     /// <summary>Prefetches what was added since the last time.</summary>
@@ -46,7 +54,7 @@ internal unsafe ref struct Prefetches(Span<nint> room)
     {
         foreach (nint line in _lines[.._count])
         {
-            CacheLines.Fetch((byte*)line, lines: 1);
+            CacheLines.Fetch((byte*)line);
         }
 
         _count = 0;

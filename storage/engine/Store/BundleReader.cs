@@ -159,14 +159,6 @@ internal sealed class BundleReader
         return ~low;
     }
 
-    /// <summary>The row behind the last that has the same tag as a given one.</summary>
-    public int EndOfKindAt(int row, out byte tag)
-    {
-        BundleSection section = SectionOf(row);
-        tag = section.Tag;
-        return section.End;
-    }
-
     public ReadOnlySpan<byte> SuffixAt(int row)
     {
         BundleSection section = SectionOf(row);

@@ -13,6 +13,11 @@ internal sealed class SustainedComparison(int rounds, int scale)
     public async Task RunAsync(string title, IReadOnlyList<SustainedWorkload> workloads, Deployment marekvs, params Deployment[] peers)
     {
         SustainedTable[] tables = [.. peers.Select(static peer => new SustainedTable(peer.Name))];
+        foreach (Deployment servers in peers.Prepend(marekvs))
+        {
+            await WarmUpAsync(servers, workloads, checkpoint: servers == marekvs);
+        }
+
         for (int round = 1; round <= rounds; round++)
         {
             foreach (SustainedWorkload workload in workloads)
@@ -32,6 +37,24 @@ internal sealed class SustainedComparison(int rounds, int scale)
         }
     }
 
+    /// <summary>Runs a tenth of each workload, so that the JIT compilers of Marekvs and Garnet are not measured.</summary>
+    private async Task WarmUpAsync(Deployment servers, IReadOnlyList<SustainedWorkload> workloads, bool checkpoint)
+    {
+        foreach (SustainedWorkload workload in workloads)
+        {
+            await LoadAsync(servers, workload.Scale(Math.Max(1, scale / 10)) with { Bursts = 1 });
+            await (checkpoint ? CheckpointAsync(servers) : Task.CompletedTask);
+        }
+    }
+
+    private static async Task CheckpointAsync(Deployment servers)
+    {
+        foreach (IPEndPoint member in servers.Members)
+        {
+            await LoadGenerator.SendAsync(member, ["SAVE"]);
+        }
+    }
+
     public async Task<LoadResult> MeasureAsync(Deployment servers, SustainedWorkload workload, bool checkpoint)
     {
         workload = workload.Scale(scale);
@@ -48,11 +71,7 @@ internal sealed class SustainedComparison(int rounds, int scale)
             await servers.WaitForReplicasAsync();
         }
 
-        foreach (IPEndPoint member in checkpoint ? servers.Members : [])
-        {
-            await LoadGenerator.SendAsync(member, ["SAVE"]);
-        }
-
+        await (checkpoint ? CheckpointAsync(servers) : Task.CompletedTask);
         double microseconds = (await servers.CpuTimeWhenIdleAsync() - before).TotalMicroseconds / workload.Requests;
         Console.Error.WriteLine($"{workload.Name}, {servers.Name}: {result.RequestsPerSecond:N0}/s, {microseconds:F1} µs");
         return result with { ServerMicroseconds = microseconds };

@@ -58,7 +58,7 @@ internal sealed record SustainedWorkload(string Name, int Requests, int Range, s
     public int Pipeline { get; private init; } = 16;
 
     /// <summary>The number of equal parts in which the requests are sent, with pauses between them.</summary>
-    public int Bursts { get; private init; } = 1;
+    public int Bursts { get; init; } = 1;
 
     /// <summary>The time to wait after the run, so that expiry counts toward its CPU time.</summary>
     public TimeSpan Ttl { get; private init; }
