@@ -68,12 +68,7 @@ public sealed class PagedValue(ulong id, int length, ulong? digest, Func<int, by
             return;
         }
 
-        for (int index = 0; index < ValuePage.CountFor(value.Length); index++)
-        {
-            ValuePage.Write(
-                row, ValuePage.Slice(value.Payload.Span, index, ValuePage.Size), ValuePage.Slice(RevisionsOf(value), index, ValuePage.Blocks));
-            written(index);
-        }
+        ValuePage.WriteAll(value.Payload.Span, RevisionsOf(value), isWanted: null, row, written);
     }
 
     /// <summary>Whether a page would have to be read from the store.</summary>
@@ -163,7 +158,7 @@ public sealed class PagedValue(ulong id, int length, ulong? digest, Func<int, by
     /// <summary>The same dot with its payload in one piece.</summary>
     internal CellDot Load(in CellDot dot)
     {
-        PatchedValue? patched = Digest is null ? null : new PatchedValue(Length);
+        PatchedValue? patched = Digest is null ? null : new PatchedValue(Length) { Earlier = (Length, Digest) };
         ArraySegment<byte> bytes = patched?.Bytes ?? new ArraySegment<byte>(GC.AllocateUninitializedArray<byte>(Length));
         for (int index = 0; index < ValuePage.CountFor(Length); index++)
         {

@@ -22,17 +22,26 @@ public sealed class PatchedValue
     private Dot[] _revisions;
     private int _length;
 
-    /// <summary>A copy of a value that no patch has touched yet.</summary>
-    internal PatchedValue(ReadOnlySpan<byte> value)
-        : this(value.Length) => value.CopyTo(_bytes);
+    // For each page, whether it may differ from that of the earlier state.
+    private bool[] _isChanged;
+
+    /// <summary>A copy of a value that no patch has touched yet, with room to grow to a length.</summary>
+    internal PatchedValue(ReadOnlySpan<byte> value, int room = 0)
+        : this(value.Length, room) => value.CopyTo(_bytes);
 
     /// <summary>A value of zeros.</summary>
-    internal PatchedValue(int length)
+    internal PatchedValue(int length, int room = 0)
     {
-        _revisions = new Dot[ValueBlock.CountFor(length)];
-        _bytes = new byte[_revisions.Length * ValueBlock.Size];
         _length = length;
+        int blocks = ValueBlock.CountFor(length);
+        _revisions = new Dot[room > blocks * ValueBlock.Size ? BlocksToGrowTo(room) : blocks];
+        _bytes = new byte[_revisions.Length * ValueBlock.Size];
+        _isChanged = new bool[ValuePage.CountFor(_bytes.Length)];
+        Earlier = (length, null);
     }
+
+    /// <summary>The length and the <see cref="CellDot.PatchDigest"/> of the state that <see cref="WritePages"/> can bring up to date.</summary>
+    public (int Length, ulong? Digest) Earlier { get; internal set; }
 
     /// <summary>The value, at the beginning of its array; until the next change.</summary>
     public ArraySegment<byte> Bytes => new(_bytes, 0, _length);
@@ -63,6 +72,19 @@ public sealed class PatchedValue
         return undo;
     }
 
+    /// <summary>Encodes pages as <see cref="PagedValue.WriteUnsaved"/> does, and makes the present state the <see cref="Earlier"/> one.</summary>
+    /// <param name="changedOnly">Whether to leave out the pages that are as in the earlier state.</param>
+    /// <param name="row">Holds the row of each page in turn.</param>
+    /// <param name="written">Is called with the index of each.</param>
+    public void WritePages(bool changedOnly, RecordWriter row, Action<int> written)
+    {
+        ArgumentNullException.ThrowIfNull(row);
+        ArgumentNullException.ThrowIfNull(written);
+        ValuePage.WriteAll(Bytes, _revisions, changedOnly ? _isChanged : null, row, written);
+        Array.Clear(_isChanged);
+        Earlier = (_length, Digest);
+    }
+
     /// <summary>Joins two states of one dot, of which one at least is patched or a patch. Neither is changed.</summary>
     internal static CellDot Join(in CellDot left, in CellDot right)
     {
@@ -80,7 +102,7 @@ public sealed class PatchedValue
         }
 
         (whole, other) = (whole.Load(), other.Load());
-        var joined = new PatchedValue(whole.Payload.Span);
+        var joined = new PatchedValue(whole.Payload.Span, room: other.Patch?.Length ?? 0);
         joined.Join(whole.Patched);
         joined.Join(other.Patched);
         if (other.Patch is not null)
@@ -150,14 +172,18 @@ public sealed class PatchedValue
     {
         block.Bytes[..].CopyTo(_bytes.AsSpan(block.Index * ValueBlock.Size));
         _revisions[block.Index] = block.Revision;
+        _isChanged[block.Index / ValuePage.Blocks] = true;
     }
+
+    private int BlocksToGrowTo(int length) =>
+        ValueBlock.CountFor(Math.Max(length, Math.Min(Limits.ValueBytesMax, _length + (_length / SparePart))));
 
     private void Grow(int length)
     {
         if (length > _bytes.Length)
         {
-            int blocks = ValueBlock.CountFor(
-                Math.Max(length, Math.Min(Limits.ValueBytesMax, _length + (_length / SparePart))));
+            int blocks = BlocksToGrowTo(length);
+            Array.Resize(ref _isChanged, Math.Max(_isChanged.Length, ValuePage.CountFor(blocks * ValueBlock.Size)));
             (byte[] bytes, Dot[] revisions) = (_bytes, _revisions);
             Array.Resize(ref bytes, blocks * ValueBlock.Size);
             Array.Resize(ref revisions, blocks);

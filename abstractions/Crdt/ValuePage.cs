@@ -76,6 +76,19 @@ internal sealed class ValuePage
         ValueBlock.WriteRevisions(row, revisions);
     }
 
+    /// <summary>Encodes the pages of a whole value in turn: all, or the wanted ones.</summary>
+    public static void WriteAll(ReadOnlySpan<byte> bytes, ReadOnlySpan<Dot> revisions, bool[]? isWanted, RecordWriter row, Action<int> written)
+    {
+        for (int index = 0; index < CountFor(bytes.Length); index++)
+        {
+            if (isWanted?[index] != false)
+            {
+                Write(row, Slice(bytes, index, Size), Slice(revisions, index, Blocks));
+                written(index);
+            }
+        }
+    }
+
     /// <summary>The part of a whole value's bytes or revisions that belongs to a page.</summary>
     public static Span<T> Slice<T>(Span<T> whole, int index, int perPage) =>
         whole[Math.Min(whole.Length, index * perPage)..Math.Min(whole.Length, (index + 1) * perPage)];

@@ -55,6 +55,8 @@ public sealed class PagedValueTests : IAsyncDisposable
     [DataRow("STRLEN k", "SETRANGE k 500000 !", 1)]
     [DataRow("STRLEN k", "EXPIRE k 100", 0)]
     [DataRow("GET k", "EXPIRE k 100", 0)]
+    [DataRow("GET k", "SETRANGE k 500000 !", 1)]
+    [DataRow("GET k", "APPEND k !", 1)]
     public async Task Checkpoint_WritesOnlyChangedPages(string read, string write, int pages)
     {
         await UnloadAfterAsync($"SET k {Large}");
@@ -94,6 +96,31 @@ public sealed class PagedValueTests : IAsyncDisposable
         Store.FailsCommits = false;
         await UnloadAfterAsync();
         Assert.AreEqual(Resp.Bulk("!" + Large[1..]), _runner.Run("GET k"));
+    }
+
+    [TestMethod]
+    [DataRow(false)]
+    [DataRow(true)]
+    public async Task Checkpoints_OfAWholeValue_KeepEveryPatch(bool oneFails)
+    {
+        _runner.Run($"SET k {Large}");
+        await _runner.Keyspace.CheckpointAsync();
+        _runner.Run("SETRANGE k 0 !");
+        await _runner.Keyspace.CheckpointAsync();
+        _runner.Run($"SETRANGE k {Length + 40_000} ?");
+        if (oneFails)
+        {
+            Store.FailsCommits = true;
+            await Assert.ThrowsAsync<StorageException>(() => _runner.Keyspace.CheckpointAsync());
+            Store.FailsCommits = false;
+        }
+
+        await UnloadAfterAsync("SETRANGE k 20000 #");
+        List<string> before = PageRows();
+        await UnloadAfterAsync("GET k", "SETRANGE k 1 %");
+        Assert.HasCount(1, PageRows().Except(before));
+        Assert.HasCount(oneFails ? Pages + 3 : Pages + 1, before);
+        Assert.AreEqual(Resp.Bulk($"!%{Large[2..20_000]}#{Large[20_001..]}{new string('\0', 40_000)}?"), _runner.Run("GET k"));
     }
 
     /// <summary>The reader of the first command is held up while a second one changes the value.</summary>

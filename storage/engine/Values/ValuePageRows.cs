@@ -73,6 +73,10 @@ internal sealed class ValuePageRows(KeyTypeCatalog types, ObjectIds ids, Action 
     private static byte[] RowKey(KeyEntry entry, in StoredValue value, int index) =>
         StorageKeys.ValuePage(StoredName.SpaceOf(entry.Name), value.Home, value.Id, index);
 
+    /// <summary>The stored value with the same dot and content, wherever its rows are.</summary>
+    private static StoredValue? FindStored(StoredValue[] stored, StoredValue value) =>
+        Array.FindIndex(stored, old => old with { Home = 0, Id = 0 } == value) is >= 0 and int at ? stored[at] : null;
+
     private static void Delete(KeyEntry entry, in StoredValue value, WriteBatch batch)
     {
         if (value.Pages > PointDeletesMax)
@@ -125,13 +129,24 @@ internal sealed class ValuePageRows(KeyTypeCatalog types, ObjectIds ids, Action 
     private StoredValue WritePages(KeyEntry entry, in CellDot dot, StoredValue[] before, WriteBatch batch, RecordWriter row)
     {
         var value = new StoredValue(dot.Dot, Home: 0, Id: 0, dot.Length, dot.PatchDigest);
-        if (dot.Paged is null && Array.FindIndex(before, old => old with { Home = 0, Id = 0 } == value) is >= 0 and int unchanged)
+        if (dot.Paged is null && FindStored(before, value) is { } unchanged)
         {
-            return before[unchanged];
+            return unchanged;
         }
 
-        value = value with { Home = dot.Paged?.Home ?? entry.Hash, Id = dot.Paged?.Id ?? ids.Next(entry.Partition) };
-        PagedValue.WriteUnsaved(dot, row, index => batch.Put(RowKey(entry, value, index), row.Written));
+        // After a failed batch the store has another state than the earlier one, and the value gets new rows.
+        StoredValue? earlier = dot.Patched?.Earlier is var (length, digest) ? FindStored(before, value with { Length = length, Digest = digest }) : null;
+        value = value with { Home = dot.Paged?.Home ?? earlier?.Home ?? entry.Hash, Id = dot.Paged?.Id ?? earlier?.Id ?? ids.Next(entry.Partition) };
+        void put(int index) => batch.Put(RowKey(entry, value, index), row.Written);
+        if (dot.Patched is { } patched)
+        {
+            patched.WritePages(changedOnly: earlier is not null, row, put);
+        }
+        else
+        {
+            PagedValue.WriteUnsaved(dot, row, put);
+        }
+
         return value;
     }
 }
