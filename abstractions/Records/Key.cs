@@ -91,7 +91,7 @@ public readonly ref struct Key
     /// see, and removals that are not forgotten yet.</summary>
     /// <param name="kind">The record kind, one of elements.</param>
     /// <param name="element">The element's name.</param>
-    /// <returns>The writes, sorted by origin; to be read before the element is written.</returns>
+    /// <returns>The writes, sorted by origin; to be read before the element is written. Their payloads are never overwritten.</returns>
     public IReadOnlyList<CellDot> DotsOf(RecordKind kind, ReadOnlySpan<byte> element) =>
         _call.DotsOf(this, kind, element);
 
@@ -382,6 +382,9 @@ public abstract class ElementCursor
 
     /// <summary>The current element.</summary>
     public abstract ElementValue Value { get; }
+
+    /// <summary>The payload of <see cref="Value"/>, which is faster to read alone.</summary>
+    public virtual ReadOnlySpan<byte> Payload => Value.Payload;
 
     /// <summary>Where the current element lies, if its kind is ordered by hash: from 0 on, never smaller than that of the
     /// element before.</summary>

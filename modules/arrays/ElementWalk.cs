@@ -8,7 +8,7 @@ internal readonly record struct ElementWalk(ElementCursor Elements, SlotRange Ra
     internal ulong Index => ArrayIndex.Decode(Elements.Element);
 
     /// <summary>Valid until the next write of the same call.</summary>
-    internal ReadOnlySpan<byte> Value => Elements.Value.Payload;
+    internal ReadOnlySpan<byte> Value => Elements.Payload;
 
     internal bool MoveNext() => Elements.MoveNext() && Range.Contains(Index);
 }

@@ -42,7 +42,7 @@ internal static class ListRecord
     };
 
     /// <summary>The value of the element a walk stands on; valid until the next write of the same call.</summary>
-    internal static ReadOnlySpan<byte> ValueAt(ElementCursor walk) => ListValue.Of(walk.Value.Payload);
+    internal static ReadOnlySpan<byte> ValueAt(ElementCursor walk) => ListValue.Of(walk.Payload);
 
     /// <summary>A walk that begins at an end.</summary>
     internal static ElementCursor WalkFrom(Key key, ListEnd end) => key.Scan(Kind, reverse: end == ListEnd.Right);

@@ -59,7 +59,7 @@ internal sealed class EntryWalk
     internal Dot Dot => _current!.Entries.Value.Dot;
 
     /// <summary>The fields of the current entry.</summary>
-    internal ReadOnlySpan<byte> Payload => _current!.Entries.Value.Payload;
+    internal ReadOnlySpan<byte> Payload => _current!.Entries.Payload;
 
     /// <summary>Walks from one id to another, both included. The count is a hint of how many entries the caller takes.</summary>
     internal static EntryWalk Forward(Key key, StreamId from, StreamId to, long count = long.MaxValue) => new(key, from, to, reverse: false, count);

@@ -93,21 +93,12 @@ internal sealed partial class ElementTree
         /// <summary>Where it begins there.</summary>
         public int Place => _holder is ElementLeaf leaf ? leaf.PlaceOf(_at) : Rows.PlaceOf(_at);
 
-        private ElementRows Rows => (ElementRows)_holder!;
+        /// <summary>The payload of <see cref="ToValue"/>.</summary>
+        public ReadOnlySpan<byte> Payload =>
+            _holder is BundleReader bundle ? bundle.PayloadAt(_at)
+            : IsPacked ? PackedElements.PayloadAt(Block, Place) : Unpacked.ToValue().Payload;
 
-        /// <summary>Assigns a position. A walk mostly stays in one leaf, and then needs no write barrier.</summary>
-        [MethodImpl(MethodImplOptions.AggressiveInlining)]
-        public static void Set(ref Position field, Position value)
-        {
-            if (field._holder == value._holder)
-            {
-                Unsafe.AsRef(in field._at) = value._at;
-            }
-            else
-            {
-                field = value;
-            }
-        }
+        private ElementRows Rows => (ElementRows)_holder!;
 
         /// <summary>The element's name, for which a bundle need not compute the hash.</summary>
         public ReadOnlySpan<byte> NameOf(RecordKind? kind) =>
@@ -121,6 +112,23 @@ internal sealed partial class ElementTree
             _holder is BundleReader bundle ? bundle.ValueAt(_at)
             : _holder is ElementLeaf leaf ? ValueIn(leaf)
             : PackedElements.ValueAt(Rows.Page, Rows.PlaceOf(_at));
+
+        /// <summary>Another element of the same leaf, rows or bundle.</summary>
+        public Position Plus(int rows) => new(_holder, _at + rows);
+
+        /// <summary>How many of the following elements of its leaf, rows or bundle certainly have its tag too.</summary>
+        public int CountWithTag(byte tag, bool reverse)
+        {
+            if (_holder is BundleReader bundle)
+            {
+                return reverse ? _at - bundle.SectionOf(_at).First : bundle.SectionOf(_at).End - 1 - _at;
+            }
+
+            // Rows often end with another kind.
+            const int RunRowsMax = 16;
+            int far = Leaf is { } leaf ? (reverse ? 0 : leaf.Count - 1) : Math.Clamp(_at + (reverse ? -RunRowsMax : RunRowsMax), 0, Rows.Count - 1);
+            return new Position(_holder, far).Tag == tag ? Math.Abs(far - _at) : 0;
+        }
 
         /// <summary>The record of a packed element with an empty payload, and the payload in its place.</summary>
         public RecordState ReadHead(out ReadOnlySpan<byte> payload)
@@ -141,7 +149,7 @@ internal sealed partial class ElementTree
             : IsPacked ? PackedElements.InsertedAt(Block, Place) : Unpacked.Inserted;
 
         /// <summary>The length of the suffix and the visible payload.</summary>
-        public long Length => (long)SuffixBytes.Length + ToValue().Payload.Length;
+        public long Length => (long)SuffixBytes.Length + Payload.Length;
 
         /// <summary>Writes a record into the place of the one of a packed element, if it fills that. The store has to
         /// be told of it.</summary>

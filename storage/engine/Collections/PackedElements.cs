@@ -162,6 +162,9 @@ internal static class PackedElements
     public static ElementValue ValueOf(ReadOnlySpan<byte> payload, Dot dot, bool isCounter, long total) =>
         new(payload, isCounter, new CounterSum((Int128)total), Cell.NoDeadline, isCounter ? default : dot);
 
+    /// <summary>The payload of <see cref="ValueAt"/>.</summary>
+    public static ReadOnlySpan<byte> PayloadAt(ReadOnlySpan<byte> block, int at) => new Element(block, at).Payload;
+
     /// <summary>Encodes the record of an element as the store has it.</summary>
     public static void WriteRecord(ReadOnlySpan<byte> block, int at, RecordWriter writer)
     {
