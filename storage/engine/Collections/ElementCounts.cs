@@ -62,6 +62,18 @@ internal struct ElementCounts
         return _others is null ? 0 : OfOther(tag);
     }
 
+    /// <summary>The elements with smaller tags: the rank at which a kind begins.</summary>
+    public readonly long Before(byte tag)
+    {
+        long count = 0;
+        for (int i = 0; i < Kinds; i++)
+        {
+            count += this[i].Tag < tag ? this[i].Count : 0;
+        }
+
+        return count;
+    }
+
     public void Add(byte tag, long change)
     {
         Total += change;

@@ -42,6 +42,20 @@ internal sealed class ElementInner : ElementNode
         return at;
     }
 
+    /// <summary>The visible elements before a child. They are summed from the nearer end, since each child is a cache miss.</summary>
+    public int WeightBefore(ElementNode child)
+    {
+        int at = IndexOf(child);
+        bool isEarly = at <= Count / 2;
+        int weight = 0;
+        for (int i = isEarly ? 0 : at; i < (isEarly ? at : Count); i++)
+        {
+            weight += _children[i].Weight;
+        }
+
+        return isEarly ? weight : Weight - weight;
+    }
+
     /// <summary>Adds a child whose elements are counted here already.</summary>
     public void Insert(int at, ElementNode child, byte[] suffix)
     {

@@ -346,10 +346,7 @@ internal sealed partial class ElementTree
         int rank = found.Leaf!.Rank(found.IsValid ? found.Index : ~found.Index);
         for (ElementNode node = found.Leaf; node.Parent is { } parent; node = parent)
         {
-            for (int i = 0; parent.ChildAt(i) != node; i++)
-            {
-                rank += parent.ChildAt(i).Weight;
-            }
+            rank += parent.WeightBefore(node);
         }
 
         return rank;

@@ -380,7 +380,7 @@ internal sealed class ElementVerbs(
         AreValuesRead = true;
         if (!elements.IsPaged)
         {
-            int first = elements.Tree.Rank([kind.Tag]);
+            int first = (int)elements.Counts.Before(kind.Tag);
             return _cursors.Open(elements, kind.Tag, elements.Tree.Select(first + (int)index), reverse: false);
         }
 
@@ -415,7 +415,7 @@ internal sealed class ElementVerbs(
         Collection elements = entry.Elements!;
         if (!elements.IsPaged)
         {
-            return elements.Tree.Rank(Suffix(kind, element)) - elements.Tree.Rank([kind.Tag]);
+            return elements.Tree.Rank(Suffix(kind, element)) - elements.Counts.Before(kind.Tag);
         }
 
         return ElementRanks.RankOf(call, entry, kind.Tag, Suffix(kind, element).ToArray());
