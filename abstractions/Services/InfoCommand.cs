@@ -9,12 +9,14 @@ public sealed class InfoCommand(IReadOnlyList<InfoSection> sections)
     /// <summary>Handles the command.</summary>
     public Reply Run(in CommandCall call)
     {
-        call.Writer.Verbatim(Encoding.UTF8.GetBytes(Format(call)), "txt"u8);
+        call.Writer.Verbatim(Write(call).Written, "txt"u8);
         return Reply.Written;
     }
 
     /// <summary>The text of the sections that a call asks for.</summary>
-    public string Format(in CommandCall call)
+    public string Format(in CommandCall call) => Write(call).ToString();
+
+    private InfoText Write(in CommandCall call)
     {
         List<string> asked = [];
         for (int i = 1; i < call.Args.Count; i++)
@@ -35,7 +37,7 @@ public sealed class InfoCommand(IReadOnlyList<InfoSection> sections)
             }
         }
 
-        return text.ToString();
+        return text;
     }
 }
 

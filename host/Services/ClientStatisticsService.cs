@@ -12,10 +12,6 @@ internal sealed class ClientStatisticsService(ClientRegistry clients, RateSample
         ("db", AclReason.Database), ("tls_cert", AclReason.Certificate),
     ];
 
-    public (long Input, long Output) LargestBuffers => (
-        clients.Unordered.Select(static session => session.QueryBytes).DefaultIfEmpty().Max(),
-        clients.Unordered.Select(static session => session.OutputBytes).DefaultIfEmpty().Max());
-
     public (double Input, double Output) BytesPerSecond => (sampler.Rates.InputBytes, sampler.Rates.OutputBytes);
 
     public (long Commands, long Count) Pipelines => (clients.Statistics.PipelinedCommands, clients.Statistics.Pipelines);
@@ -24,11 +20,22 @@ internal sealed class ClientStatisticsService(ClientRegistry clients, RateSample
 
     public int Tracking => clients.Tracking.Count;
 
-    public int Watching => clients.Unordered.Count(static session => session.Transaction.Commands.Watches.Count > 0);
-
     public long ErrorReplies => clients.Statistics.Errors.Total;
 
     public IReadOnlyList<(string Reason, long Count)> Denials => [.. Reasons.Select(one => (one.Name, clients.Users.Log.CountOf(one.Reason)))];
 
-    public int CountActive(TimeSpan within) => clients.Unordered.Count(session => clients.Time.GetElapsedTime(session.LastInteraction) < within);
+    public ClientCensus TakeCensus(TimeSpan activeWithin)
+    {
+        long activeSince = clients.Time.GetTimestamp() - (long)(activeWithin.TotalSeconds * clients.Time.TimestampFrequency);
+        (long input, long output, int subscribed, int watching, int active) = (0, 0, 0, 0, 0);
+        foreach (Session session in clients.Unordered)
+        {
+            (input, output) = (Math.Max(input, session.QueryBytes), Math.Max(output, session.OutputBytes));
+            subscribed += session.IsSubscribed ? 1 : 0;
+            watching += session.Transaction.Commands.Watches.Count > 0 ? 1 : 0;
+            active += session.LastInteraction > activeSince ? 1 : 0;
+        }
+
+        return new ClientCensus { LargestInput = input, LargestOutput = output, Subscribed = subscribed, Watching = watching, Active = active };
+    }
 }

@@ -18,8 +18,16 @@ internal sealed class StatisticsService(
 
     public DateTimeOffset MemoryPeakAt => sampler.MemoryPeakAt;
 
-    public (long Bytes, long OutputBytes) ReadClientMemory() =>
-        (clients.Unordered.Sum(static session => session.MemoryBytes), clients.Unordered.Sum(static session => session.OutputBytes));
+    public (long Bytes, long OutputBytes) ReadClientMemory()
+    {
+        (long bytes, long output) = (0, 0);
+        foreach (Session session in clients.Unordered)
+        {
+            (bytes, output) = (bytes + session.MemoryBytes, output + session.OutputBytes);
+        }
+
+        return (bytes, output);
+    }
 
     public IReadOnlyList<NodeStatistic> ReadAll()
     {

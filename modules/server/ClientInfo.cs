@@ -6,25 +6,25 @@ namespace Marekvs.Modules.Server;
 
 /// <summary>The sections of INFO about clients and their traffic.</summary>
 internal sealed class ClientInfo(
-    IClientStatistics clients, IClientDirectory directory, INodeStatistics statistics, ResetCounters counters, ICommandStatistics calls,
+    IClientStatistics clients, INodeStatistics statistics, ResetCounters counters, ICommandStatistics calls,
     ScriptStatus scripts, MessageHub messages, ILoadedExtensions extensions)
 {
     private static readonly TimeSpan ActiveWithin = TimeSpan.FromMilliseconds(512);
 
     public void WriteClients(InfoText text, Dictionary<string, long> values, (int Awaited, int AwaitedToGo, int Watched) keys, int links)
     {
-        (long input, long output) = clients.LargestBuffers;
+        ClientCensus census = clients.TakeCensus(ActiveWithin);
         text.Add("connected_clients", values["clients"]);
         text.Add("maxclients", values["clients_max"]);
-        text.Add("client_recent_max_input_buffer", input);
-        text.Add("client_recent_max_output_buffer", output);
+        text.Add("client_recent_max_input_buffer", census.LargestInput);
+        text.Add("client_recent_max_output_buffer", census.LargestOutput);
         text.Add("tracking_clients", clients.Tracking);
-        text.Add("pubsub_clients", directory.All.Count(session => session.IsSubscribed));
+        text.Add("pubsub_clients", census.Subscribed);
         text.Add("total_blocking_keys", keys.Awaited);
         text.Add("total_blocking_keys_on_nokey", keys.AwaitedToGo);
-        text.Add("watching_clients", clients.Watching);
+        text.Add("watching_clients", census.Watching);
         text.Add("total_watched_keys", keys.Watched);
-        text.Add("active_clients", clients.CountActive(ActiveWithin));
+        text.Add("active_clients", census.Active);
         text.Add("cluster_connections", links);
         (string paused, TimeSpan left) = clients.Pause;
         text.Add("paused_reason", paused == "none" ? "none" : "client_pause");

@@ -12,22 +12,27 @@ internal sealed class ConfigCommands(IRuntimeConfig config, IConfigEditor editor
 
     public Reply Get(in CommandCall call)
     {
-        List<string> found = [];
-        foreach ((string name, byte[] bytes) in Names)
+        (string Name, byte[] Bytes)[] names = Names;
+        Span<bool> isFound = stackalloc bool[names.Length];
+        isFound.Clear();
+        for (int i = 2; i < call.Args.Count; i++)
         {
-            for (int i = 2; i < call.Args.Count; i++)
+            // Most patterns are names, which match only what is as long.
+            ReadOnlySpan<byte> pattern = call.Args[i];
+            bool isName = !pattern.ContainsAny("*?[\\"u8);
+            for (int at = 0; at < names.Length; at++)
             {
-                if (GlobPattern.Matches(call.Args[i], bytes, ignoreCase: true))
+                if ((!isName || names[at].Bytes.Length == pattern.Length) && GlobPattern.Matches(pattern, names[at].Bytes, ignoreCase: true))
                 {
-                    found.Add(name);
-                    break;
+                    isFound[at] = true;
                 }
             }
         }
 
-        call.Writer.Map(found.Count);
-        foreach (string name in found)
+        call.Writer.Map(isFound.Count(true));
+        for (int at = 0; isFound[at..].IndexOf(true) is >= 0 and int skipped; at++)
         {
+            string name = names[at += skipped].Name;
             call.Writer.Bulk(name);
             call.Writer.Bulk(name == "cluster-enabled" && call.Session is IClientSession { IsStandalone: true } ? "no" : config.Read(name));
         }

@@ -13,7 +13,7 @@ namespace Marekvs.Modules.Server;
 /// <summary>INFO. It has the name of <see cref="ServerModule"/>, which <c>COMMAND LIST FILTERBY MODULE</c> shows.</summary>
 public sealed class InfoModule(
     INodeState state, INodeSettings settings, IRuntimeConfig config, INodePorts ports, INodeTls tls, IClusterTopology cluster,
-    INodeStatistics statistics, IClientStatistics clients, IClientDirectory directory, ICommandStatistics commands, IKeyspaceStatistics keyspace,
+    INodeStatistics statistics, IClientStatistics clients, ICommandStatistics commands, IKeyspaceStatistics keyspace,
     IMemoryBudget budget, ICheckpoints checkpoints, ScriptStatus scripts, MessageHub messages, ILoadedExtensions extensions, TimeProvider time,
     ClusterKeyCounts keyCounts, IPeerLookups lookups)
     : IModule
@@ -49,7 +49,7 @@ public sealed class InfoModule(
     private IReadOnlyList<InfoSection> CreateSections()
     {
         var node = new NodeInfo(state, settings, config, ports, tls, cluster, extensions, time);
-        var client = new ClientInfo(clients, directory, statistics, _counters, commands, scripts, messages, extensions);
+        var client = new ClientInfo(clients, statistics, _counters, commands, scripts, messages, extensions);
         var memory = new MemoryInfo(statistics, budget, config, cluster, scripts, extensions);
         var data = new DataInfo(state, keyspace, checkpoints, extensions.FindReplication());
         var calls = new CommandInfo(commands, settings.Read<bool>("diagnostics.longReplies"));
