@@ -38,7 +38,7 @@ internal static class JsonUpdates
                 ? suffix.Text.Length
                 : throw new JsonCommandException("WRONGTYPE the value to append is not a JSON string"));
             editor.Replace(key, node, length <= Limits.ValueBytesMax
-                ? Packed.String([.. node.Text, .. suffix.Text])
+                ? Packed.String(node.Text, suffix.Text)
                 : throw new JsonCommandException($"ERR the string would exceed {Limits.ValueBytesMax} bytes"));
             return Reply.Integer(length);
         });

@@ -91,7 +91,7 @@ internal sealed class JsonArray
             {
                 if (records.MoveWithin(array._start))
                 {
-                    _record = JsonNode.OfRecord(array.Node, records.Element[array._start.Length..].ToArray(), ordinal: -1, records.Value.Payload);
+                    _record = JsonNode.OfRecord(array.Node, records.Element[array._start.Length..].ToArray(), ordinal: -1, records.Payload.ToArray());
                 }
                 else
                 {
@@ -107,8 +107,8 @@ internal sealed class JsonArray
             }
 
             (JsonNode node, bool isOverridden) = array._packed[packed++];
-            return isOverridden && key.TryGet(JsonRecords.Part, [.. array.Node.Prefix, JsonRecords.Overrides, .. node.Place], out ElementValue value)
-                ? JsonNode.OfRecord(array.Node, default, node.Ordinal, value.Payload)
+            return isOverridden && JsonRecords.Find(key, JsonRecords.Part, [.. array.Node.Prefix, JsonRecords.Overrides, .. node.Place]) is { } payload
+                ? JsonNode.OfRecord(array.Node, default, node.Ordinal, payload)
                 : node;
         }
     }

@@ -59,7 +59,7 @@ internal sealed class JsonConflicts(bool isIncrement) : ConflictForm
         path.Append(
             isElement ? Position.IsInitial(id) ? $"[{BinaryPrimitives.ReadUInt32BigEndian(id[1..])}]" : "[*]"
             : member.Length > 0 && member.All(static letter => char.IsAsciiLetterOrDigit(letter) || letter == '_') ? $".{member}"
-            : $"[{Encoding.UTF8.GetString(JsonText.Of(Packed.String(id)))}]");
+            : $"[{Encoding.UTF8.GetString(JsonText.Of(Packed.String(id).Span))}]");
     }
 
     /// <summary>Follows the containers above a record.</summary>

@@ -69,7 +69,7 @@ internal sealed class JsonNode
     private ReadOnlyMemory<byte> Head { get; init; }
 
     public static JsonNode? RootOf(Key key) =>
-        key.TryGet(JsonRecords.Root, default, out ElementValue root) ? OfRecord(parent: null, default, ordinal: -1, root.Payload) : null;
+        JsonRecords.Find(key, JsonRecords.Root, default) is { } root ? OfRecord(parent: null, default, ordinal: -1, root) : null;
 
     /// <summary>A value that is not part of a document.</summary>
     public static JsonNode Literal(ReadOnlyMemory<byte> value) => new(parent: null, default, ordinal: -1, value) { _hasParts = false, _hasIncrements = false };
@@ -80,11 +80,10 @@ internal sealed class JsonNode
         new(parent, name, ordinal, value);
 
     /// <returns>Null if the record marks a removal.</returns>
-    public static JsonNode? OfRecord(JsonNode? parent, ReadOnlyMemory<byte> name, int ordinal, ReadOnlySpan<byte> payload)
+    public static JsonNode? OfRecord(JsonNode? parent, ReadOnlyMemory<byte> name, int ordinal, ReadOnlyMemory<byte> payload)
     {
-        int length = JsonRecords.ValueIn(payload).Length;
-        ReadOnlyMemory<byte> copy = payload.ToArray();
-        return length == 0 ? null : new JsonNode(parent, name, ordinal, copy[^length..]) { Head = copy[..^length] };
+        int length = JsonRecords.ValueIn(payload.Span).Length;
+        return length == 0 ? null : new JsonNode(parent, name, ordinal, payload[^length..]) { Head = payload[..^length] };
     }
 
     /// <summary>The same value without what it has cached about the records below it, for reading after a write.</summary>

@@ -15,8 +15,8 @@ internal static class JsonObject
     public static JsonNode? Find(Key key, JsonNode parent, ReadOnlyMemory<byte> name)
     {
         JsonNode? packed = FindPacked(parent, name.Span);
-        return parent.HasParts(key) && key.TryGet(JsonRecords.Part, [.. parent.Prefix, JsonRecords.Children, .. name.Span], out ElementValue record)
-            ? JsonNode.OfRecord(parent, name, packed?.Ordinal ?? -1, record.Payload)
+        return parent.HasParts(key) && JsonRecords.Find(key, JsonRecords.Part, [.. parent.Prefix, JsonRecords.Children, .. name.Span]) is { } record
+            ? JsonNode.OfRecord(parent, name, packed?.Ordinal ?? -1, record)
             : packed;
     }
 

@@ -80,6 +80,27 @@ internal static class JsonRecords
         return reader.ReadRest();
     }
 
+    /// <summary>Reads a payload that stays valid when the key is written. A long one is not copied.</summary>
+    /// <returns>Null if there is no such record.</returns>
+    public static ReadOnlyMemory<byte>? Find(Key key, RecordKind kind, ReadOnlySpan<byte> name)
+    {
+        const int UncopiedBytesMin = 4096;
+        if (!key.TryGet(kind, name, out ElementValue value))
+        {
+            return null;
+        }
+
+        foreach (CellDot dot in value.Payload.Length >= UncopiedBytesMin ? key.DotsOf(kind, name) : [])
+        {
+            if (dot.IsLive && dot.Dot == value.Dot)
+            {
+                return dot.Payload;
+            }
+        }
+
+        return value.Payload.ToArray();
+    }
+
     public static ReadOnlySpan<byte> PositionIn(ReadOnlySpan<byte> payload) => payload.Slice(payload[0] + 2, payload[payload[0] + 1]);
 
     public static byte[] Prefix(ReadOnlySpan<byte> slot, ReadOnlySpan<byte> generation) => [.. slot, (byte)generation.Length, .. generation];

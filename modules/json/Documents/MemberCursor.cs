@@ -86,6 +86,6 @@ internal sealed class MemberCursor(JsonNode parent) : ChildCursor
         }
 
         byte[] name = reader.ReadBytes(reader.ReadLength()).ToArray();
-        return reader.Remaining > 0 ? JsonNode.OfRecord(parent, name, ordinal, reader.ReadRest()) : JsonObject.Find(key, parent, name);
+        return reader.Remaining > 0 ? JsonNode.OfRecord(parent, name, ordinal, reader.ReadRest().ToArray()) : JsonObject.Find(key, parent, name);
     }
 }

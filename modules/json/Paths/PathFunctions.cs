@@ -31,7 +31,7 @@ internal static class PathFunctions
                 path.Visit(first);
                 path.Visit(second);
                 return new MatchList(
-                    first.Text.Length <= Limits.ValueBytesMax - second.Text.Length ? JsonNode.Literal(Packed.String([.. first.Text, .. second.Text])) : null);
+                    first.Text.Length <= Limits.ValueBytesMax - second.Text.Length ? JsonNode.Literal(Packed.String(first.Text, second.Text)) : null);
             case ("append", _, { } added):
                 return Append(key, !isList && left.Only is { Type: JsonType.Array } whole ? path.Select(key, whole, Children) : left, added);
             case ("sum" or "min" or "max" or "avg" or "stddev" or "first" or "last" or "index", _, _):

@@ -26,18 +26,20 @@ internal static class Packed
 
     public static byte[] Empty(JsonType container) => [(byte)container, 0, 0, 0, 0];
 
-    public static byte[] String(ReadOnlySpan<byte> text)
+    /// <summary>A string of one text, or of two after each other.</summary>
+    public static ReadOnlyMemory<byte> String(ReadOnlySpan<byte> text, ReadOnlySpan<byte> more = default)
     {
-        var writer = new RecordWriter(text.Length + 8);
-        WriteString(writer, text);
-        return writer.ToArray();
+        var writer = new RecordWriter(text.Length + more.Length + 8);
+        WriteString(writer, text, more);
+        return writer.WrittenMemory;
     }
 
-    public static void WriteString(RecordWriter writer, ReadOnlySpan<byte> text)
+    public static void WriteString(RecordWriter writer, ReadOnlySpan<byte> text, ReadOnlySpan<byte> more = default)
     {
         writer.WriteByte((byte)JsonType.String);
-        writer.WriteLength(text.Length);
+        writer.WriteLength(text.Length + more.Length);
         writer.WriteBytes(text);
+        writer.WriteBytes(more);
     }
 
     /// <summary>The content of the string that the bytes begin with.</summary>
