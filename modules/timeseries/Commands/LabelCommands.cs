@@ -57,7 +57,8 @@ internal sealed class LabelCommands(SeriesIndexer indexer, IScatterGather cluste
 
         var rows = new IndexRows(index, space);
         var results = new LabelResults(query);
-        foreach (byte[] name in (query.Filter?.Candidates(rows, after: null) ?? rows.Series(after: null)).Where(name => !pending.Contains(name)).Concat(pending))
+        IEnumerable<IndexedSeries> candidates = query.Filter?.Candidates(rows, after: null) ?? rows.Series(after: null);
+        foreach (byte[] name in candidates.Select(static series => series.Name).Where(name => !pending.Contains(name)).Concat(pending))
         {
             if (call.Keyspace.TryOpenUnnamed(name, out Key key) && SeriesResult.Of(query, key, resumed: null, int.MaxValue) is { } result)
             {

@@ -26,7 +26,12 @@ internal readonly struct IndexRows(INodeIndex index, int space)
     public byte[]? LabelsOf(byte[] name) => index.Find(SeriesRow(name));
 
     /// <summary>All series after one, by partition and name.</summary>
-    public IEnumerable<byte[]> Series(byte[]? after) => Suffixes(Prefix('k'), after is null ? null : Partitioned(after)).Select(static suffix => suffix[sizeof(ushort)..]);
+    public IEnumerable<IndexedSeries> Series(byte[]? after)
+    {
+        byte[] prefix = Prefix('k');
+        return Rows(prefix, after is null ? null : Partitioned(after))
+            .Select(row => new IndexedSeries(row.Key[(prefix.Length + sizeof(ushort))..], row.Value));
+    }
 
     public IEnumerable<byte[]> SeriesIn(ushort partition) => Suffixes([.. Prefix('k'), .. BigEndian(partition)], after: null);
 
@@ -43,10 +48,15 @@ internal readonly struct IndexRows(INodeIndex index, int space)
 
     private byte[] LabelPrefix(Label label) => [.. Prefix('l'), .. SHA256.HashData([.. label.Name, 0, .. label.Value]).AsSpan(0, HashBytes)];
 
-    private IEnumerable<byte[]> Suffixes(byte[] prefix, byte[]? after)
+    private IEnumerable<byte[]> Suffixes(byte[] prefix, byte[]? after) => Rows(prefix, after).Select(row => row.Key[prefix.Length..]);
+
+    private IEnumerable<(byte[] Key, byte[] Value)> Rows(byte[] prefix, byte[]? after)
     {
         byte[] limit = prefix[..(prefix.AsSpan().LastIndexOfAnyExcept(byte.MaxValue) + 1)];
         limit[^1]++;
-        return index.Scan(after is null ? prefix : [.. prefix, .. after, 0], limit).Select(row => row.Key[prefix.Length..]);
+        return index.Scan(after is null ? prefix : [.. prefix, .. after, 0], limit);
     }
 }
+
+/// <summary>A series that the index names, with its labels if those were read on the way.</summary>
+internal sealed record IndexedSeries(byte[] Name, byte[]? Labels = null);

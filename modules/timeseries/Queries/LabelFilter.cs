@@ -31,12 +31,27 @@ internal sealed class LabelFilter
         labels.Exists(label => label.Name.AsSpan().SequenceEqual(condition.Name) && condition.Values?.Contains(label.Value) != false));
 
     /// <summary>The series whose indexed labels match, by name.</summary>
-    public IEnumerable<byte[]> Candidates(IndexRows rows, byte[]? after)
+    public IEnumerable<IndexedSeries> Candidates(IndexRows rows, byte[]? after)
     {
         IEnumerable<byte[]> seriesOf(Condition condition) => Unite(condition.Values!.Select(value => rows.SeriesWith(new Label(condition.Name, value), after)));
         List<Condition> indexed = _conditions.FindAll(static one => one.IsIndexed);
-        Condition shortest = indexed.Count == 1 ? indexed[0] : indexed.MinBy(condition => seriesOf(condition).Take(ProbedRows).Count())!;
-        return _conditions.Count == 1 ? seriesOf(shortest) : seriesOf(shortest).Where(name => Matches(LabelSet.Read(rows.LabelsOf(name))));
+        Condition shortest = indexed.Count == 1 ? indexed[0] : indexed[FindShortest(indexed.ConvertAll(one => seriesOf(one).GetEnumerator()))];
+        return _conditions.Count == 1
+            ? seriesOf(shortest).Select(static name => new IndexedSeries(name))
+            : seriesOf(shortest).Select(name => new IndexedSeries(name, rows.LabelsOf(name))).Where(series => Matches(LabelSet.Read(series.Labels)));
+    }
+
+    /// <summary>Reads the lists side by side, so that a short one spares reading the long ones.</summary>
+    private static int FindShortest(List<IEnumerator<byte[]>> lists)
+    {
+        int ended = -1;
+        for (int rows = 0; rows < ProbedRows && ended < 0; rows++)
+        {
+            ended = lists.FindIndex(static list => !list.MoveNext());
+        }
+
+        lists.ForEach(static list => list.Dispose());
+        return Math.Max(0, ended);
     }
 
     private static IEnumerable<byte[]> Unite(IEnumerable<IEnumerable<byte[]>> lists)

@@ -32,13 +32,14 @@ public sealed class LabelQueryHandler(SeriesIndexer indexer) : IQueryHandler
 
         int space = cursor?.Space ?? query.Space;
         var rows = new IndexRows(index, space);
-        IEnumerable<byte[]> names = labels.Filter?.Candidates(rows, cursor?.Name) ?? rows.Series(cursor?.Name);
+        IEnumerable<IndexedSeries> candidates = labels.Filter?.Candidates(rows, cursor?.Name) ?? rows.Series(cursor?.Name);
         HashSet<byte[]>? listed = labels.Command == LabelCommand.QueryLabels ? new(BytesComparer.Instance) : null;
         (var page, RangePosition? resumed) = (new RecordWriter(), cursor?.Rest);
-        foreach (byte[] name in (resumed is null ? names : names.Prepend(cursor!.Name)).Where(name => query.Share.Contains(KeyAddress.PartitionOf(name))))
+        candidates = resumed is null ? candidates : candidates.Prepend(new IndexedSeries(cursor!.Name));
+        foreach ((byte[] name, byte[]? indexed) in candidates.Where(series => query.Share.Contains(KeyAddress.PartitionOf(series.Name))))
         {
             cancellation.ThrowIfCancellationRequested();
-            if (listed?.IsSupersetOf(labels.WordsIn(rows.LabelsOf(name))) == true)
+            if (listed?.IsSupersetOf(labels.WordsIn(indexed ?? rows.LabelsOf(name))) == true)
             {
                 // It adds nothing, so its key need not be read.
                 continue;
