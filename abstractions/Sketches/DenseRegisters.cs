@@ -59,7 +59,7 @@ internal static class DenseRegisters
     {
         for (int block = 0; block < Blocks; block++)
         {
-            WriteBlock(dense, block, Vector128.Max(Vector128.Create(registers[(block * BlockRegisters)..]), ReadBlock(dense, block)));
+            RaiseBlock(dense, block, Vector128.Create(registers[(block * BlockRegisters)..]));
         }
     }
 
@@ -68,7 +68,7 @@ internal static class DenseRegisters
     {
         for (int block = 0; block < Blocks; block++)
         {
-            WriteBlock(dense, block, Vector128.Max(ReadBlock(other, block), ReadBlock(dense, block)));
+            RaiseBlock(dense, block, ReadBlock(other, block));
         }
     }
 
@@ -93,12 +93,25 @@ internal static class DenseRegisters
         }
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static void RaiseBlock(Span<byte> dense, int block, Vector128<byte> registers)
+    {
+        Vector128<byte> old = ReadBlock(dense, block);
+        if (Vector128.GreaterThanAny(registers, old))
+        {
+            WriteBlock(dense, block, Vector128.Max(registers, old));
+        }
+    }
+
     /// <summary>Spreads the sixteen registers of a block over one byte each.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static Vector128<byte> ReadBlock(ReadOnlySpan<byte> dense, int block)
     {
-        ReadOnlySpan<byte> bytes = dense.Slice(block * BlockBytes, BlockBytes);
-        Vector128<byte> packed = Vector128.Create(MemoryMarshal.Read<ulong>(bytes), MemoryMarshal.Read<uint>(bytes[sizeof(ulong)..])).AsByte();
+        // One load is faster than two, but would reach beyond the last block.
+        ReadOnlySpan<byte> bytes = dense[(block * BlockBytes)..];
+        Vector128<byte> packed = bytes.Length >= Vector128<byte>.Count
+            ? Vector128.Create(bytes)
+            : Vector128.Create(MemoryMarshal.Read<ulong>(bytes), MemoryMarshal.Read<uint>(bytes[sizeof(ulong)..])).AsByte();
         Vector128<uint> groups = Vector128.Shuffle(packed, Vector128.Create((byte)0, 1, 2, 12, 3, 4, 5, 12, 6, 7, 8, 12, 9, 10, 11, 12)).AsUInt32();
         return ((groups & Lane(0)) | ((groups << 2) & Lane(1)) | ((groups << 4) & Lane(2)) | ((groups << 6) & Lane(3))).AsByte();
     }

@@ -76,7 +76,7 @@ public static class HyperLogLogUnion
 
         HyperLogLog union = one.IsDense ? one.Copy() : other.Copy();
         union.Unite(one.IsDense ? other : one);
-        return union.Bytes.ToArray();
+        return union.Memory;
     }
 
     /// <summary>Raises a sketch to registers.</summary>
