@@ -54,7 +54,7 @@ public static class RandomElements
         ArgumentNullException.ThrowIfNull(type);
         ArgumentNullException.ThrowIfNull(visit);
         long count = key.Count(type);
-        SortedSet<byte[]> chosen = NewNames();
+        HashSet<byte[]> chosen = new(BytesComparer.Instance);
         if (wanted <= count / (wanted <= FewElements ? WalkFromOneIn : LargeWalkFromOneIn) && !TryDraw(key, type.Kind, wanted, chosen, visit))
         {
             return;
@@ -131,11 +131,8 @@ public static class RandomElements
         }
     }
 
-    private static SortedSet<byte[]> NewNames() =>
-        new(Comparer<byte[]>.Create(static (left, right) => left.AsSpan().SequenceCompareTo(right)));
-
     /// <returns>False if there is nothing to draw, or the call has to run again.</returns>
-    private static bool TryDraw(Key key, RecordKind kind, long wanted, SortedSet<byte[]> chosen, ElementVisitor visit)
+    private static bool TryDraw(Key key, RecordKind kind, long wanted, HashSet<byte[]> chosen, ElementVisitor visit)
     {
         for (long draws = wanted * DrawsPerElement; draws > 0 && chosen.Count < wanted; draws--)
         {
@@ -157,7 +154,7 @@ public static class RandomElements
     /// rest as likely as any other.</summary>
     /// <remarks>Knuth, The Art of Computer Programming, volume 2, section 3.4.2, algorithm S.</remarks>
     private static void Select(
-        Random random, ElementCursor walk, long count, long wanted, SortedSet<byte[]> drawn, ElementVisitor visit)
+        Random random, ElementCursor walk, long count, long wanted, HashSet<byte[]> drawn, ElementVisitor visit)
     {
         long missing = wanted - drawn.Count;
         for (long left = count - drawn.Count; missing > 0 && walk.MoveNext();)

@@ -24,6 +24,9 @@ public static class RedisNumber
     /// <summary>Room for any double that <see cref="FormatDouble"/> writes.</summary>
     internal const int FormattedBytesMax = 32;
 
+    /// <summary>No 64-bit integer has more digits, and so many cannot overflow an unsigned one.</summary>
+    private const int IntegerDigitsMax = 19;
+
     private const int PlainZerosMax = 7;
     private const int PlainExponentMax = 4;
 
@@ -38,14 +41,14 @@ public static class RedisNumber
     public static bool TryParseInt64(ReadOnlySpan<byte> text, out long value)
     {
         value = 0;
-        if (text.Length is 0 or > 20)
+        if (text.IsEmpty)
         {
             return false;
         }
 
         bool negative = text[0] == (byte)'-';
         ReadOnlySpan<byte> digits = negative ? text[1..] : text;
-        if (digits.Length == 0 || (digits[0] == (byte)'0' && (digits.Length > 1 || negative)))
+        if (digits.Length is 0 or > IntegerDigitsMax || (digits[0] == (byte)'0' && (digits.Length > 1 || negative)))
         {
             return false;
         }
@@ -54,7 +57,7 @@ public static class RedisNumber
         foreach (byte digit in digits)
         {
             uint n = (uint)(digit - '0');
-            if (n > 9 || magnitude > (ulong.MaxValue - n) / 10)
+            if (n > 9)
             {
                 return false;
             }

@@ -280,25 +280,28 @@ public sealed class RespWriter
     private static void WriteHeader(Span<byte> span, byte prefix, ulong number, int digits)
     {
         BinaryPrimitives.WriteUInt16LittleEndian(span[(digits + 1)..], LineEnd);
-        for (int i = digits; i > 1; i--)
+
+        // Two digits at a time, so that the usual lengths take the same branches. The prefix overwrites a leading zero.
+        for (int i = digits; i > 0; i -= 2)
         {
-            (number, ulong digit) = Math.DivRem(number, 10);
-            span[i] = (byte)('0' + digit);
+            (number, ulong pair) = Math.DivRem(number, 100);
+            (uint tens, uint ones) = Math.DivRem((uint)pair, 10);
+            (span[i - 1], span[i]) = ((byte)('0' + tens), (byte)('0' + ones));
         }
 
-        (span[1], span[0]) = ((byte)('0' + number), prefix);
+        span[0] = prefix;
     }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static int DigitsOf(ulong number)
     {
         int digits = 1;
-        for (ulong bound = 10; digits < 19 && number >= bound; bound *= 10)
+        for (; number >= 100; number /= 100)
         {
-            digits++;
+            digits += 2;
         }
 
-        return digits;
+        return digits + (number >= 10 ? 1 : 0);
     }
 
     private void Line(byte prefix, ReadOnlySpan<byte> text) => Frame(prefix, text);

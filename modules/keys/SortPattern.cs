@@ -56,7 +56,7 @@ internal sealed class SortPattern
 
         RecordKind? kind = _field.Length > 0 ? type.Fields : type.IsSingle ? type.Kind : null;
         return kind is not null && key.TryGet(kind, _field, out ElementValue value)
-            ? CountedValue.Read(value, new byte[CountedValue.ScratchBytes]).ToArray()
+            ? CountedValue.Read(value, stackalloc byte[CountedValue.ScratchBytes]).ToArray()
             : null;
     }
 }

@@ -112,22 +112,18 @@ internal static class StreamInfo
     {
         isFull = args.Count > 3;
         count = FullCount;
-        error = Reply.Error((byte[])
-        [
-            .. "ERR unknown subcommand or wrong number of arguments for '"u8, .. args[1], .. "'. Try XINFO HELP."u8,
-        ]);
-        if (args.Count is not (3 or 4 or 6) || (isFull && !args[3].Is("FULL"u8)))
+        error = default;
+        if (args.Count is not (3 or 4 or 6) || (isFull && !args[3].Is("FULL"u8)) || (args.Count == 6 && !args[4].Is("COUNT"u8)))
         {
+            error = Reply.Error((byte[])
+            [
+                .. "ERR unknown subcommand or wrong number of arguments for '"u8, .. args[1], .. "'. Try XINFO HELP."u8,
+            ]);
             return false;
         }
 
         if (args.Count == 6)
         {
-            if (!args[4].Is("COUNT"u8))
-            {
-                return false;
-            }
-
             if (!RedisNumber.TryParseInt64(args[5], out count))
             {
                 error = Reply.Error(RespErrors.NotInteger);

@@ -42,7 +42,8 @@ internal static class StreamReads
             }
 
             places[i] = place = isOfOtherRegion ? place.SettleLast(stream, limit) : place;
-            long shown = place.IsFound || !mayWait ? Answer(answer, stream, place.After, limit) : 0;
+            bool isAtEnd = before is null && place.After >= place.Here;
+            long shown = !isAtEnd && (place.IsFound || !mayWait) ? Answer(answer, stream, place.After, limit) : 0;
             if (isOfOtherRegion)
             {
                 isHeldForRegion = true;

@@ -76,7 +76,9 @@ internal sealed class KeyspaceWalk(KeyspaceData data, Presence presence, KeyRead
         double choice = random.NextDouble();
         long keys = CountIn(space, KeyHash.PartitionOf(at));
         ulong sliceEnd = at + (KeyHash.FirstOf(1) / (ulong)SlicesOf(keys));
-        int wanted = (int)Math.Min(keys, 2 * SliceKeys);
+
+        // A batch has one key more than is wanted, for which the next partition would be read.
+        int wanted = (int)Math.Clamp(keys - 1, 0, 2 * SliceKeys);
 
         // If the slice has no live key, the next one is taken, wrapping around once.
         for (int rounds = at == 0 ? 1 : 2; rounds > 0; (readsInline, wanted) = (true, Math.Min((2 * wanted) + 1, Limits.ScanBatchKeys)))
