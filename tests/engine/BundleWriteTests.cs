@@ -55,14 +55,41 @@ public sealed class BundleWriteTests : IAsyncDisposable
         }
 
         Assert.AreEqual(0, Shard.Table.Counts.Entries);
-        Data.Memory.BytesMax = long.MaxValue / 4;
-        _runner.Run("ZADD z0 100 member:100");
         int rowBytes = BlockOf("z0").Length;
         await _runner.Keyspace.CheckpointAsync();
 
         Assert.IsFalse(KeyBlock.HasRows(BlockOf("z0")));
         Assert.IsLessThan(rowBytes / 4, BlockOf("z0").Length);
         Assert.AreEqual(":99\r\n", _runner.Run("ZRANK z0 member:100"));
+    }
+
+    [TestMethod]
+    [DataRow(false, DisplayName = "until they are idle")]
+    [DataRow(true, DisplayName = "until memory is short")]
+    public async Task Rows_ThatSeveralWritesHaveChanged_OutlastTheirCheckpoint(bool isMemoryShort)
+    {
+        const long Now = 1_000_000;
+        Data.Memory.BytesMax = long.MaxValue / 4;
+        _runner.Run("ZADD z0 100 member:100");
+        _runner.Run("EXPIRE z0 1000");
+        await _runner.Keyspace.CheckpointAsync();
+        Data.Packing.PackIdle(Now);
+        _runner.Run("ZADD z0 101 member:101");
+        await _runner.Keyspace.CheckpointAsync();
+        Data.Packing.PackIdle(Now + 30);
+        Assert.AreEqual(":0\r\n", _runner.Run("ZREM z0 absent"));
+        Assert.IsTrue(KeyBlock.HasRows(BlockOf("z0")));
+
+        long bytes = Shard.ResidentBytes - BlockOf("z0").Length;
+        Data.Memory.BytesMax = isMemoryShort ? MemoryBytes : Data.Memory.BytesMax;
+        Data.Packing.PackIdle(Now + (isMemoryShort ? 31 : 60));
+
+        Assert.IsFalse(KeyBlock.HasRows(BlockOf("z0")));
+        Assert.AreEqual(bytes, Shard.ResidentBytes - BlockOf("z0").Length);
+        Assert.AreEqual(":101\r\n", _runner.Run("ZRANK z0 member:101"));
+        Data.Memory.DropClean();
+        Assert.AreEqual(":101\r\n", _runner.Run("ZRANK z0 member:101"));
+        Assert.AreNotEqual(":-1\r\n", _runner.Run("TTL z0"));
     }
 
     [TestMethod]

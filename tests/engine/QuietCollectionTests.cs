@@ -65,6 +65,30 @@ public sealed class QuietCollectionTests
         Assert.IsTrue(rowsAtCollections.TrueForAll(rows => rows >= elements), "A checkpoint was still to come.");
     }
 
+    /// <summary>Such keys go straight into blocks, but their checkpoints leave garbage.</summary>
+    [TestMethod]
+    [TestCategory(Tier.Integration)]
+    public async Task Load_OfSmallKeys_IsCollectedOnce()
+    {
+        using var directory = new TemporaryDirectory();
+        var modules = new ModuleTable([new BagModule()]);
+        var time = new FakeTimeProvider();
+        int compactions = 0;
+        await using Keyspace keyspace = Open(directory, modules, () => compactions++, time);
+        var client = new KeyspaceConnection(1, keyspace, modules);
+        for (int i = 0; i < 20_000; i++)
+        {
+            client.Run($"BAG.PUT k{i} n {new string('v', 200)}");
+        }
+
+        for (int tick = 0; tick < 600; tick++)
+        {
+            time.Advance(TimeSpan.FromMilliseconds(100));
+        }
+
+        Assert.AreEqual(1, compactions);
+    }
+
     /// <summary>Packing the keys of a load shrinks the resident data as a mass delete does.</summary>
     [TestMethod]
     [TestCategory(Tier.Integration)]

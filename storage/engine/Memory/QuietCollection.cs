@@ -16,7 +16,7 @@ internal sealed class QuietCollection(KeyspaceData data, JournalLog journal, Che
     /// <summary>Packing so many keys leaves about 10 MB of garbage.</summary>
     private const long PackCountMin = 20_000;
 
-    /// <summary>Keys on the heap leave garbage when their size changes by this much, and by a quarter.</summary>
+    /// <summary>Keys leave garbage when those on the heap change by this much and a quarter, or all grow by as much.</summary>
     private const long GrowthBytesMin = 2L * 1024 * 1024;
 
     /// <summary>A heap with more bytes of keys, or with more keys, takes too long to compact.</summary>
@@ -30,7 +30,7 @@ internal sealed class QuietCollection(KeyspaceData data, JournalLog journal, Che
     /// <summary>Memory that has not been needed again for this long is returned even by a busy node.</summary>
     private static readonly TimeSpan ShrunkFor = TimeSpan.FromSeconds(30);
 
-    private (long PackCount, long EntryBytes) _atCollection;
+    private (long PackCount, long EntryBytes, long ResidentBytes) _atCollection;
     private long _peakBytes;
     private long _nearPeakAt = time.GetTimestamp();
     private bool _hasShrunk;
@@ -41,7 +41,8 @@ internal sealed class QuietCollection(KeyspaceData data, JournalLog journal, Che
     public bool IsDue => _hasShrunk || (HasGarbage && IsHeapSmall);
 
     private bool HasGarbage => data.PackCount - _atCollection.PackCount >= PackCountMin ||
-        Math.Abs(data.EntryBytes - _atCollection.EntryBytes) >= Math.Max(GrowthBytesMin, data.EntryBytes / 4);
+        Math.Abs(data.EntryBytes - _atCollection.EntryBytes) >= Math.Max(GrowthBytesMin, data.EntryBytes / 4) ||
+        ResidentBytes - _atCollection.ResidentBytes >= Math.Max(GrowthBytesMin, _atCollection.ResidentBytes / 4);
 
     private long ResidentBytes => data.Shards.Sum(static shard => shard.ResidentBytes);
 
@@ -78,7 +79,7 @@ internal sealed class QuietCollection(KeyspaceData data, JournalLog journal, Che
 
     private void Collect()
     {
-        (_atCollection, _peakBytes, _hasShrunk) = ((data.PackCount, data.EntryBytes), ResidentBytes, false);
+        (_atCollection, _peakBytes, _hasShrunk) = ((data.PackCount, data.EntryBytes, ResidentBytes), ResidentBytes, false);
         _nearPeakAt = time.GetTimestamp();
         if (IsHeapSmall)
         {
