@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace Marekvs.Storage.Engine;
 
 /// <summary>
@@ -10,15 +12,15 @@ internal sealed class TreeFingers
 {
     private const int FingersMax = 8;
 
-    private readonly int[] _kinds = new int[FingersMax];
-    private readonly Finger[] _fingers = new Finger[FingersMax];
+    private PerFinger<int> _kinds;
+    private PerFinger<Finger> _fingers;
     private int _oldest;
 
     /// <summary>The finger for a suffix. A tag alone, which asks for the first of its kind, has its own.</summary>
     public ref Finger For(ReadOnlySpan<byte> suffix)
     {
         int kind = suffix.Length > 1 ? suffix[0] : suffix.IsEmpty ? 0 : ~suffix[0];
-        int at = _kinds.AsSpan().IndexOf(kind);
+        int at = _kinds[0] == kind ? 0 : _kinds[..].IndexOf(kind);
         if (at < 0)
         {
             (at, _oldest) = (_oldest, (_oldest + 1) % FingersMax);
@@ -26,6 +28,12 @@ internal sealed class TreeFingers
         }
 
         return ref _fingers[at];
+    }
+
+    [InlineArray(FingersMax)]
+    private struct PerFinger<T>
+    {
+        private T _first;
     }
 
     internal struct Finger

@@ -46,6 +46,9 @@ internal sealed unsafe class BlockSlabs
     private const int ReplacedShare = 4;
     private const int ReplacedBytesMin = 8 * 1024;
 
+    private const int PopulatedBytes = 64 * 1024;
+    private const int PopulatedFrom = 4 * PopulatedBytes;
+
     private const int MovesPerStep = 2000;
 
     private const byte FreedByte = 0xDD;
@@ -111,7 +114,8 @@ internal sealed unsafe class BlockSlabs
             slab.Begun += size;
             if (StepsOf(slab.Begun) > steps)
             {
-                HeapRoom.NoteOutside(1 << StepBits);
+                HeapRoom.NoteOutside((long)(StepsOf(slab.Begun) - steps) << StepBits);
+                Populate(slab, size);
             }
         }
 
@@ -263,6 +267,17 @@ internal sealed unsafe class BlockSlabs
 
     private byte* AddressOf(uint block) =>
         _slabs[block >> PlaceBits].Start + ((block & ((1u << PlaceBits) - 1)) << UnitBits);
+
+    /// <summary>Faults the next pages of a well-used slab in together, which costs a fraction of a fault for each.</summary>
+    private static void Populate(in Slab slab, int allocated)
+    {
+        int from = slab.Begun & -PopulatedBytes;
+        if (OperatingSystem.IsLinux() && from >= PopulatedFrom && from > slab.Begun - allocated && from < SlabBytes)
+        {
+            nuint page = (nuint)Environment.SystemPageSize;
+            MemoryAdvice.Give(((nuint)slab.Start + (nuint)from) & ~(page - 1), PopulatedBytes, MemoryAdvice.PopulateForWriting);
+        }
+    }
 
     private static void Release(ref Slab slab)
     {

@@ -149,7 +149,7 @@ internal struct BucketSums
     {
         if (_sums is null || _count == _sums.Length)
         {
-            Array.Resize(ref _sums, Math.Max(4, 4 * _count));
+            Array.Resize(ref _sums, Math.Min(Limits.DigestBuckets, Math.Max(4, _count < 64 ? 4 * _count : _count + 32)));
         }
 
         _sums.AsSpan(at, _count - at).CopyTo(_sums.AsSpan(at + 1));

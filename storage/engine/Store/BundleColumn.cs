@@ -42,17 +42,12 @@ internal readonly struct BundleColumn
     /// <returns>False if all numbers are zero; nothing is written then.</returns>
     public static bool TryWrite(ReadOnlySpan<ulong> numbers, RecordWriter writer)
     {
-        (ulong minimum, ulong maximum, ulong varying) = (ulong.MaxValue, 0, 0);
-        foreach (ulong number in numbers)
-        {
-            (minimum, maximum, varying) = (Math.Min(minimum, number), Math.Max(maximum, number), varying | (number ^ numbers[0]));
-        }
-
-        if (maximum == 0)
+        if (!numbers.ContainsAnyExcept(0UL))
         {
             return false;
         }
 
+        (ulong minimum, ulong maximum, ulong varying) = Survey(numbers);
         int shift = BitOperations.TrailingZeroCount(varying) is < 64 and int zeros && zeros * numbers.Length > 8 ? zeros : 0;
         int width = 64 - BitOperations.LeadingZeroCount((maximum - minimum) >> shift);
         width = width > UnalignedWidthMax ? 64 : width;
@@ -64,12 +59,9 @@ internal readonly struct BundleColumn
 
         writer.WriteVarint(minimum);
         Span<byte> bits = writer.Reserve((((numbers.Length * width) + 7) / 8) + Padding);
-        ulong pending = 0;
-        for (int row = 0, bit = 0; row < numbers.Length && width > 0; row++, bit += width)
+        if (width > 0)
         {
-            pending |= (numbers[row] - minimum) >> shift << (bit & 7);
-            BinaryPrimitives.WriteUInt64LittleEndian(bits[(bit >> 3)..], pending);
-            pending = width == 64 ? 0 : pending >> (((bit & 7) + width) & ~7);
+            Pack(numbers, minimum, shift, width, bits);
         }
 
         writer.Truncate(writer.Length - Padding);
@@ -87,5 +79,31 @@ internal readonly struct BundleColumn
         int bit = row * _width;
         ulong word = BinaryPrimitives.ReadUInt64LittleEndian(bundle.AsSpan(_start + (bit >> 3), sizeof(ulong))) >> (bit & 7);
         return _minimum + ((word & (ulong.MaxValue >> (64 - _width))) << _shift);
+    }
+
+    /// <remarks>The loops are methods of their own, so that their variables stay in registers.</remarks>
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private static (ulong Minimum, ulong Maximum, ulong Varying) Survey(ReadOnlySpan<ulong> numbers)
+    {
+        (ulong first, ulong minimum, ulong maximum, ulong varying) = (numbers[0], numbers[0], numbers[0], 0);
+        foreach (ulong number in numbers)
+        {
+            (minimum, maximum, varying) = (Math.Min(minimum, number), Math.Max(maximum, number), varying | (number ^ first));
+        }
+
+        return (minimum, maximum, varying);
+    }
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private static void Pack(ReadOnlySpan<ulong> numbers, ulong minimum, int shift, int width, Span<byte> bits)
+    {
+        (ulong pending, int bit) = (0, 0);
+        foreach (ulong number in numbers)
+        {
+            pending |= (number - minimum) >> shift << (bit & 7);
+            BinaryPrimitives.WriteUInt64LittleEndian(bits.Slice(bit >> 3, sizeof(ulong)), pending);
+            pending = width == 64 ? 0 : pending >> (((bit & 7) + width) & ~7);
+            bit += width;
+        }
     }
 }

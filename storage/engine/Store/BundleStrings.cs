@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Buffers.Text;
+using System.Runtime.CompilerServices;
 using Marekvs.Abstractions.Crdt;
 
 namespace Marekvs.Storage.Engine;
@@ -63,6 +64,7 @@ internal readonly struct BundleStrings
     /// <param name="numbers">Scratch space for one number each.</param>
     /// <param name="writer">Receives the column.</param>
     /// <returns>The parts that are present.</returns>
+    [MethodImpl(MethodImplOptions.NoInlining)]
     public static int Write(ReadOnlySpan<byte> strings, ReadOnlySpan<int> bounds, Span<ulong> numbers, RecordWriter writer)
     {
         (Coding coding, int stride, int prefix) = numbers.Length < CodedFrom ? default : Choose(strings, bounds, numbers);
@@ -75,6 +77,12 @@ internal readonly struct BundleStrings
         }
 
         parts |= BundleColumn.TryWrite(numbers, writer) ? HasNumbers : 0;
+        if (coding == Coding.Raw && prefix == 0)
+        {
+            writer.WriteBytes(strings);
+            return parts;
+        }
+
         for (int row = 0; row < numbers.Length && coding == Coding.Raw; row++)
         {
             writer.WriteBytes(strings[(bounds[row] + prefix)..bounds[row + 1]]);
@@ -131,13 +139,15 @@ internal readonly struct BundleStrings
         return HasHeader;
     }
 
+    [MethodImpl(MethodImplOptions.NoInlining)]
     private static (Coding Coding, int Stride, int Prefix) Choose(ReadOnlySpan<byte> strings, ReadOnlySpan<int> bounds, Span<ulong> numbers)
     {
         (int prefix, int shortest) = (bounds[1], bounds[1]);
         for (int row = 1; row < numbers.Length; row++)
         {
             ReadOnlySpan<byte> other = strings[bounds[row]..bounds[row + 1]];
-            (prefix, shortest) = (strings[..prefix].CommonPrefixLength(other), Math.Min(shortest, other.Length));
+            prefix = other.StartsWith(strings[..prefix]) ? prefix : strings[..prefix].CommonPrefixLength(other);
+            shortest = Math.Min(shortest, other.Length);
         }
 
         int beforeDigits = strings[..prefix].LastIndexOfAnyExceptInRange((byte)'0', (byte)'9') + 1;
@@ -161,6 +171,7 @@ internal readonly struct BundleStrings
             Utf8Parser.TryParse(text, out number, out int consumed) && consumed == text.Length;
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static ulong ReadBigEndian(ReadOnlySpan<byte> bytes)
     {
         ulong number = 0;

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Runtime.CompilerServices;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
@@ -40,28 +41,28 @@ internal sealed class BundleWriter
         Span<Row> rows = writer._rows.AsSpan(0, elements.Count);
         writer.Collect(elements, rows);
         writer.Write(types, rows);
-        rows.Clear();
+        if (!elements.IsPacked)
+        {
+            // Leaves must not be kept alive.
+            rows.Clear();
+        }
+
         elements.NoteBundleBytes(writer._bundle.Length);
         return writer._bundle.Written;
     }
 
-    /// <returns>The row of a suffix, or -1.</returns>
-    private static int Search(ReadOnlySpan<Row> rows, ReadOnlySpan<byte> suffix)
+    /// <returns>The row of a suffix, or a negative number.</returns>
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private static int Search(ReadOnlySpan<Row> rows, ReadOnlySpan<ulong> prefixes, ReadOnlySpan<byte> suffix)
     {
-        ulong prefix = PackedElements.PrefixOf(suffix);
-        for ((int low, int high) = (0, rows.Length - 1); low <= high;)
+        // Without branches, which the processor could not predict: the last row whose prefix is not greater.
+        (ulong prefix, int last) = (PackedElements.PrefixOf(suffix), 0);
+        for (int left = prefixes.Length; left > 1; left -= left >> 1)
         {
-            int middle = (low + high) >>> 1;
-            int order = prefix == rows[middle].Prefix ? suffix.SequenceCompareTo(rows[middle].Suffix) : prefix < rows[middle].Prefix ? -1 : 1;
-            if (order == 0)
-            {
-                return middle;
-            }
-
-            (low, high) = order < 0 ? (low, middle - 1) : (middle + 1, high);
+            last += (left >> 1) & -(prefixes[last + (left >> 1)] <= prefix ? 1 : 0);
         }
 
-        return -1;
+        return suffix.SequenceEqual(rows[last].Suffix) ? last : rows[..last].BinarySearch(new Sought(suffix));
     }
 
     private static Form FormOf(ReadOnlySpan<byte> name, Dot dot)
@@ -81,30 +82,37 @@ internal sealed class BundleWriter
         };
     }
 
-    /// <returns>The latest timestamp of the element, with its origin.</returns>
-    private static Dot Collect(byte[] block, int place, ref Row row)
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private void Collect(byte[] block, int place, ref Row row)
     {
         var element = new PackedElements.Element(block, place);
-        (row.Block, row.Place) = (block, place);
+        if (row.Block != block)
+        {
+            row.Block = block;
+        }
+
+        row.Place = place;
         (row.Dot, row.Inserted, row.Total, row.IsCounter) = (element.Dot, element.Inserted, element.Total, element.IsCounter);
         (row.Tag, row.PayloadLength, row.End) = (element.Suffix[0], element.Payload.Length, PackedElements.Next(block, place));
-        row.Prefix = PackedElements.PrefixOf(element.Suffix);
-        return new Dot(Stamp.Max(row.Dot.Stamp, row.Inserted), row.Dot.Origin);
+        if (Stamp.Max(element.Dot.Stamp, element.Inserted) is var latest && latest > _newest.Stamp)
+        {
+            _newest = new Dot(latest, element.Dot.Origin);
+        }
     }
 
     private void Collect(ElementTree elements, Span<Row> rows)
     {
         _newest = default;
         elements.Rows.Page.CopyTo(_page);
-        ElementTree.Position at = elements.First();
-        foreach (ref Row row in rows)
+        for (int i = 0; i < rows.Length && elements.IsPacked; i++)
         {
-            if (Collect(at.Leaf?.Block ?? _page, at.Place, ref row) is var latest && latest.Stamp > _newest.Stamp)
-            {
-                _newest = latest;
-            }
+            Collect(_page, elements.Rows.PlaceOf(i), ref rows[i]);
+        }
 
-            at = at.Next();
+        ElementTree.Position at = elements.IsPacked ? default : elements.First();
+        for (int i = 0; at.IsValid; i++, at = at.Next())
+        {
+            Collect(at.Leaf!.Block, at.Place, ref rows[i]);
         }
     }
 
@@ -144,6 +152,7 @@ internal sealed class BundleWriter
 
     /// <summary>Splits rows into their numbers, names and payloads.</summary>
     /// <returns>The flags that their section needs.</returns>
+    [MethodImpl(MethodImplOptions.NoInlining)]
     private int Describe(RecordKind? kind, ReadOnlySpan<Row> rows)
     {
         (int count, int parts) = (rows.Length, kind?.Order == ElementOrder.ByHash ? Hashed : 0);
@@ -181,6 +190,7 @@ internal sealed class BundleWriter
     }
 
     /// <returns>The parts of the section.</returns>
+    [MethodImpl(MethodImplOptions.NoInlining)]
     private int WriteElements(RecordKind? kind, ReadOnlySpan<Row> rows)
     {
         (int count, int parts) = (rows.Length, Describe(kind, rows));
@@ -196,13 +206,20 @@ internal sealed class BundleWriter
     }
 
     /// <returns>The parts of the section; null if some entry cannot be derived from an element.</returns>
+    [MethodImpl(MethodImplOptions.NoInlining)]
     private int? TryWriteIndex(KeyTypeCatalog types, ReadOnlySpan<Row> all, ReadOnlySpan<Row> entries)
     {
         Span<ulong> sources = _numbers.AsSpan(0, entries.Length);
         sources.Fill(NoSource);
+        Span<ulong> prefixes = _numbers.AsSpan(entries.Length, entries.Length);
+        for (int i = 0; i < entries.Length; i++)
+        {
+            prefixes[i] = PackedElements.PrefixOf(entries[i].Suffix);
+        }
+
         for (int i = 0; i < all.Length; i++)
         {
-            if (TryDerive(types, all[i], entries[0].Tag) && Search(entries, _entry.Written) is >= 0 and int found)
+            if (TryDerive(types, all[i], entries[0].Tag) && Search(entries, prefixes, _entry.Written) is >= 0 and int found)
             {
                 sources[found] = (ulong)i;
             }
@@ -228,6 +245,13 @@ internal sealed class BundleWriter
     private int? TryWriteSources(Span<ulong> sources) =>
         sources.Contains(NoSource) ? null : Derived | (BundleColumn.TryWrite(sources, _bundle) ? 1 << (int)Column.Source : 0);
 
+    private readonly ref struct Sought(ReadOnlySpan<byte> suffix) : IComparable<Row>
+    {
+        private readonly ReadOnlySpan<byte> _suffix = suffix;
+
+        public int CompareTo(Row other) => _suffix.SequenceCompareTo(other.Suffix);
+    }
+
     /// <summary>An element in a block of <see cref="PackedElements"/>, and its decoded numbers.</summary>
     private struct Row
     {
@@ -235,7 +259,6 @@ internal sealed class BundleWriter
         public int Place;
         public int End;
         public int PayloadLength;
-        public ulong Prefix;
         public byte Tag;
         public bool IsCounter;
         public Dot Dot;
