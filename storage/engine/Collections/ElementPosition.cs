@@ -127,6 +127,7 @@ internal sealed partial class ElementTree
             // Rows often end with another kind.
             const int RunRowsMax = 16;
             int far = Leaf is { } leaf ? (reverse ? 0 : leaf.Count - 1) : Math.Clamp(_at + (reverse ? -RunRowsMax : RunRowsMax), 0, Rows.Count - 1);
+            (_holder as ElementRows)?.Fetch(Math.Min(_at, far), Math.Max(_at, far));
             return new Position(_holder, far).Tag == tag ? Math.Abs(far - _at) : 0;
         }
 

@@ -108,6 +108,16 @@ internal sealed unsafe class ElementRows
 
     public ReadOnlySpan<byte> SuffixAt(int row) => SuffixIn(Page, row);
 
+    /// <summary>Prefetches some rows, which lie in the order in which they were added.</summary>
+    public void Fetch(int first, int last)
+    {
+        Span<byte> page = Page;
+        for (int row = first; row <= last; row++)
+        {
+            CacheLines.Fetch((byte*)Unsafe.AsPointer(ref page[PlaceIn(page, row)]));
+        }
+    }
+
     /// <returns>The row of a suffix, or the complement of the row that would follow it.</returns>
     [MethodImpl(MethodImplOptions.NoInlining)]
     public int Search(ReadOnlySpan<byte> suffix)

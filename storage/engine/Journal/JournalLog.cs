@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Resp;
@@ -217,6 +218,7 @@ internal sealed class JournalLog : IDisposable
     /// <param name="usesReserve">Whether it may use the disk's reserve: it frees space, or <see cref="LendsReserveToCache"/>.</param>
     /// <param name="mayWait">False for a thread that must not wait for the disk, or for another appender that does.</param>
     /// <returns>The position after it; -1 when there is no room, or <see cref="WouldWait"/>: nothing was written.</returns>
+    [MethodImpl(MethodImplOptions.NoInlining)]
     public long TryAppend(
         ReadOnlySpan<byte> body, int records, Stamp stamp, Stamp closed, Origin origin, bool usesReserve = false, bool mayWait = true)
     {

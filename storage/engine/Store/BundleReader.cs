@@ -163,7 +163,7 @@ internal sealed class BundleReader
     {
         BundleSection section = SectionOf(row);
         Span<byte> suffix = UnhashedSuffix(section, row);
-        if (section.Has(Hashed))
+        if (section.Has(Hashed) && ElementSuffix.HashIn(suffix) == 0)
         {
             ElementSuffix.WriteHash(suffix[1..], suffix[section.NameAt..]);
         }
@@ -331,7 +331,9 @@ internal sealed class BundleReader
     private int DecodeSuffix(BundleSection section, int row)
     {
         Span<byte> suffix = Room();
-        suffix[0] = section.Tag;
+
+        // A hash of zero stands for one that nobody has asked for yet.
+        BinaryPrimitives.WriteUInt64LittleEndian(suffix, section.Tag);
         Span<byte> name = suffix[section.NameAt..];
         Form form = FormOf(section, row);
         int omitted = form >= Form.DotInName ? DotBytes : 0;
