@@ -87,27 +87,37 @@ internal sealed class AdditionsPass(IReplica replica, PeerPartitions shared)
         return wasRunning || IsRunning;
     }
 
-    /// <summary>Whether the streams and relays have delivered their part of a vector. If not, they are asked.</summary>
-    /// <remarks>One that has ended or skipped since the verdict never does. The next round covers its writes by a pass.</remarks>
-    public bool AwaitStreams(VersionVector seen)
+    /// <summary>Finds out whether the streams and relays have delivered their part of a vector. If not, they are asked.</summary>
+    public StreamDelivery AwaitStreams(VersionVector seen)
     {
         if (IsExempt)
         {
-            return true;
+            return StreamDelivery.Complete;
         }
 
-        (VersionVector applied, VersionVector? gaps, bool hasAll) = (replica.Applied, replica.Partitions.Gaps, true);
+        (VersionVector applied, VersionVector? gaps) = (replica.Applied, replica.Partitions.Gaps);
+        StreamDelivery delivery = StreamDelivery.Complete;
         foreach ((Origin origin, Stamp stamp) in seen.Entries)
         {
-            if (stamp > applied[origin] && (_streamed.Contains(origin) || IsStreamed(origin)) &&
-                (stamp > replica.History.AppliedOf(origin) || gaps?[origin] > _gaps[origin]))
+            if (stamp <= applied[origin] || !(_streamed.Contains(origin) || IsStreamed(origin)))
             {
-                hasAll = false;
+                continue;
+            }
+
+            bool isAhead = stamp > replica.History.AppliedOf(origin);
+            if (gaps?[origin] > _gaps[origin] || (isAhead && !IsStreamed(origin)))
+            {
+                return StreamDelivery.Interrupted;
+            }
+
+            if (isAhead)
+            {
+                delivery = StreamDelivery.Pending;
                 Hurry(new Dot(stamp, origin));
             }
         }
 
-        return hasAll;
+        return delivery;
     }
 
     /// <summary>The additions of a partition are joined.</summary>
@@ -157,4 +167,14 @@ internal sealed class AdditionsPass(IReplica replica, PeerPartitions shared)
         _target = null;
         _pending.Clear();
     }
+}
+
+/// <summary>How far the streams and relays have delivered what a peer has seen.</summary>
+internal enum StreamDelivery
+{
+    Complete,
+    Pending,
+
+    /// <summary>One has ended or skipped since the verdict. Only a new round covers its writes, by a pass.</summary>
+    Interrupted,
 }

@@ -264,7 +264,7 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
             (_allAt, _vectorsAt, _vectorsPause) = (now, now, options.CompareMilliseconds);
         }
 
-        _lagging = _lagging is null || AwaitStreams(_lagging) ? null : _lagging;
+        _lagging = _lagging is null || AwaitStreams(_lagging) == StreamDelivery.Complete ? null : _lagging;
         bool changesHeld = verdict.Flushes.Count > 0 || (_lagging is null && verdict.Same.Any(same => same.Partitions.Any(replica.Holdings.IsHeld)));
         AfterStreams(changesHeld ? verdict.Known : null, at => Join(verdict, at), now);
     }
@@ -405,31 +405,37 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
     /// one partition's part of a move or a transaction early. If they take too long, the round ends, since the peer's later messages wait too.</summary>
     private void AfterStreams(VersionVector? seen, Action<long> join, long now)
     {
-        bool isReady() => seen is null || !_isUnderWay || AwaitStreams(seen);
+        StreamDelivery check() => seen is null || !_isUnderWay ? StreamDelivery.Complete : AwaitStreams(seen);
         void conclude(long at)
         {
-            if (isReady())
+            switch (check())
             {
-                join(at);
-                return;
+                case StreamDelivery.Complete:
+                    join(at);
+                    break;
+                case StreamDelivery.Interrupted:
+                    Stop();
+                    _beginAt = at;
+                    break;
+                default:
+                    (_lagging, _patience) = (_lagging ?? seen, Math.Min(2 * _patience, options.CompareTimeoutMilliseconds));
+                    GiveUp(at);
+                    break;
             }
-
-            (_lagging, _patience) = (_lagging ?? seen, Math.Min(2 * _patience, options.CompareTimeoutMilliseconds));
-            GiveUp(at);
         }
 
-        if (isReady())
+        if (check() == StreamDelivery.Complete)
         {
             join(now);
         }
         else
         {
-            Applies.Post(new ApplyJob(conclude) { IsReady = () => isReady() || _now - now >= _patience }, now);
+            Applies.Post(new ApplyJob(conclude) { IsReady = () => check() != StreamDelivery.Pending || _now - now >= _patience }, now);
         }
     }
 
-    private bool AwaitStreams(VersionVector seen) =>
-        _addsOnly || options.Fault is ExchangeFault.OvertakeStreams or ExchangeFault.RemoveEarly || Additions.AwaitStreams(seen);
+    private StreamDelivery AwaitStreams(VersionVector seen) =>
+        _addsOnly || options.Fault is ExchangeFault.OvertakeStreams or ExchangeFault.RemoveEarly ? StreamDelivery.Complete : Additions.AwaitStreams(seen);
 
     private bool AwaitsLaggingStream(ushort partition) => _lagging is not null && replica.Holdings.IsHeld(partition);
 
@@ -552,7 +558,7 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
             (buckets.HasRemovals && (shared.MayOffer || _partitions.IsBehind(buckets.Partition, buckets.Applied)));
         var open = new OpenPartition(buckets.Applied, watch, PagesOf(buckets, differing));
         if (differing.AsSpan().IndexOfAnyExcept((byte)0) < 0 && (_addsOnly || !wantsRemovals) &&
-            (!replica.Holdings.IsHeld(buckets.Partition) || AwaitStreams(buckets.Applied)))
+            (!replica.Holdings.IsHeld(buckets.Partition) || AwaitStreams(buckets.Applied) == StreamDelivery.Complete))
         {
             Finish(buckets.Partition, open, now);
             return;

@@ -86,6 +86,21 @@ public sealed class LaggingStreamTests : IDisposable
     }
 
     [TestMethod]
+    public void Repair_DoesNotGoOnWaiting_ForAStreamThatHasSkipped()
+    {
+        Form();
+        StallStream();
+        Move();
+        _cluster.OutrunJournal(Writer);
+        AwaitRecords();
+        _cluster.Network.Release(_cluster.Now);
+        _cluster.Network.Traffic.Clear();
+        _cluster.Run(Options.CompareMilliseconds / 2);
+        Assert.IsGreaterThan(
+            0, _cluster.Network.Traffic.Bytes(flow => (flow.Kind, flow.From, flow.To) == (MessageKind.Roots, Replica.Number, Donor.Number)));
+    }
+
+    [TestMethod]
     public void Flush_DoesNotOvertakeTheMoveBeforeIt()
     {
         Form();
