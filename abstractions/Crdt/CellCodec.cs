@@ -138,10 +138,11 @@ public static class CellCodec
     public static void WriteIncrement(RecordWriter writer, in CounterSlot slot)
     {
         ArgumentNullException.ThrowIfNull(writer);
-        writer.WriteByte(ManyFlag | CountersFlag);
-        writer.WriteLength(0);
-        writer.WriteUInt64(slot.Updated.Value);
-        writer.WriteLength(1);
+
+        // No dots, the version, and one slot.
+        Span<byte> head = writer.Reserve(3 + sizeof(ulong));
+        (head[0], head[1], head[^1]) = (ManyFlag | CountersFlag, 0, 1);
+        BinaryPrimitives.WriteUInt64LittleEndian(head[2..], slot.Updated.Value);
         slot.Write(writer);
     }
 

@@ -1,3 +1,5 @@
+using System.Buffers.Binary;
+
 namespace Marekvs.Abstractions.Crdt;
 
 /// <summary>
@@ -81,13 +83,14 @@ public readonly record struct CounterSlot(
 
     internal void Write(RecordWriter writer)
     {
-        writer.WriteUInt32(Origin.Value);
-        writer.WriteUInt64(Generation.Value);
+        Span<byte> head = writer.Reserve(sizeof(uint) + sizeof(ulong));
+        BinaryPrimitives.WriteUInt32LittleEndian(head, Origin.Value);
+        BinaryPrimitives.WriteUInt64LittleEndian(head[sizeof(uint)..], Generation.Value);
         writer.WriteVarint(Updated.Value - Generation.Value);
         Total.Write(writer);
-        if (ResetAt == Stamp.Zero)
+        if (ResetAt.Value == 0)
         {
-            writer.WriteVarint(0);
+            writer.WriteByte(0);
             return;
         }
 

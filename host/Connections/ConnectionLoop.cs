@@ -67,6 +67,7 @@ internal sealed class ConnectionLoop
         _sharedClockTicks = session.Clients.Time.TimestampFrequency / ClockReadsPerSecond;
         (_pipe as SocketReader)?.LimitSegments(() => session.Clients.Memory.PartBytes);
         session.Ticket.NextKeys = () => PipelineKeys.List(session, _input.Segment.Span, _input.Offset);
+        session.Ticket.SocketThread = connection is PolledConnection polled ? polled.Poller.Index + 1 : 0;
         session.Clients.Memory.Room.Pace(Limits.ConnectionBytes);
     }
 

@@ -14,6 +14,8 @@ internal sealed class PolledConnection(Socket socket, SocketPoller poller) : Soc
 
     public int Descriptor { get; } = (int)socket.Handle;
 
+    public SocketPoller Poller => poller;
+
     public override PipeReader Input => _reader;
 
     public override PipeWriter Output => _writer;

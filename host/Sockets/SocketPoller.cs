@@ -33,10 +33,16 @@ internal sealed class SocketPoller : IDisposable
     private bool _isDisposed;
 
     /// <summary>Starts the thread.</summary>
-    public SocketPoller(string name) => new Thread(Run) { Name = name, IsBackground = true }.UnsafeStart();
+    public SocketPoller(int index)
+    {
+        Index = index;
+        new Thread(Run) { Name = $"sockets-{index}", IsBackground = true }.UnsafeStart();
+    }
 
     /// <summary>The one whose thread this is, or null.</summary>
     public static SocketPoller? Current => _current;
+
+    public int Index { get; }
 
     /// <summary>The number of this round; for its own thread.</summary>
     public int Round { get; private set; }

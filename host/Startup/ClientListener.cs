@@ -12,7 +12,7 @@ namespace Marekvs.Host.Startup;
 internal sealed class ClientListenerFactory(PortService ports, int socketThreads, ILoggerFactory logs) : IConnectionListenerFactory, IDisposable
 {
     private readonly SocketPoller[] _pollers =
-        [.. Enumerable.Range(0, OperatingSystem.IsLinux() ? socketThreads : 0).Select(i => new SocketPoller($"sockets-{i}"))];
+        [.. Enumerable.Range(0, OperatingSystem.IsLinux() ? socketThreads : 0).Select(static i => new SocketPoller(i))];
 
     /// <summary>Ends the threads, once all connections are closed.</summary>
     public void Dispose() => Array.ForEach(_pollers, static poller => poller.Dispose());

@@ -131,11 +131,8 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         _refusals = new WriteRefusals(journal, _data.Loads);
         _waits = new CallWaits(_data, counts, journal);
         var locks = _locks = new ShardLocks(_data.Shards);
-        EngineCall[] calls =
-        [
-            .. _data.Shards.Select(_ => new EngineCall(
-                _data, _context, _reader, _tombstones, _notifications, _refusals, locks, NewRandom())),
-        ];
+        EngineCall newCall(Random draws) => new(_data, _context, _reader, _tombstones, _notifications, _refusals, locks, draws);
+        var calls = new CallContexts([.. _data.Shards.Select(_ => newCall(NewRandom()))]);
         var conflicts = new ConflictFinder(_data, _context, [.. (options.Modules?.Extensions ?? []).OfType<IConflictObserver>()]);
         _changes = new ChangeCommit(_data, _context, _notifications, conflicts);
         var expiry = new Expiry(_context, _changes);
@@ -150,9 +147,8 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         _builds = new BuildServices(_data, _context, _runner, _waits.Backlog, _notifications, logger);
         _largeKeys = new LargeKeyWork(_builds, time);
         _eviction = new EvictionControl(_data, _context, _runner, _reader, new Random((int)hashSeed));
-        _reaper = new Reaper(_data, _context, _reader, expiry, calls, commit);
-        var sweeping = new EngineCall(_data, _context, _reader, _tombstones, _notifications, _refusals, locks, random);
-        _trims = new RangeSweeper(_data, new RangeSweepBatches(_data, _reader, _changes, sweeping));
+        _reaper = new Reaper(_data, _context, _reader, expiry, newCall(NewRandom()), commit);
+        _trims = new RangeSweeper(_data, new RangeSweepBatches(_data, _reader, _changes, newCall(random)));
 
         // Peers.
         ApplyLock applyLock = ApplyLock = new ApplyLock(_data);

@@ -13,6 +13,7 @@ internal sealed class Recovery(
     PartitionHoldings holdings, IncarnationStarts starts)
 {
     private readonly RecordJoins _joins = new(data, context, reader, tombstones, changes);
+    private readonly LoanPool _loans = new(data.Types);
     private readonly StoredWrites _stored = new(data.Partitions);
 
     // The number of the last entry with a move.
@@ -142,7 +143,7 @@ internal sealed class Recovery(
         Shard shard = data.ShardOf(record.Partition);
         lock (shard.Lock)
         {
-            using Lending loans = data.Packing.BeginWrite(1UL << shard.Index);
+            using Lending loans = data.Packing.BeginWrite(1UL << shard.Index, _loans);
             KeyEntry entry = Find(shard, record);
             if (dot.Origin.Node == context.Origin.Node && !context.Faults.HasFlag(ReplicationFault.ForgetCopyWrites))
             {

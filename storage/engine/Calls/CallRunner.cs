@@ -17,7 +17,7 @@ namespace Marekvs.Storage.Engine;
 /// <param name="data">The data.</param>
 /// <param name="context">What is applied.</param>
 /// <param name="locks">Enters shards.</param>
-/// <param name="calls">One call for each shard.</param>
+/// <param name="calls">The contexts that they run in.</param>
 /// <param name="commit">Makes what they do true.</param>
 /// <param name="reader">Brings in what they miss.</param>
 /// <param name="refusals">Says whether clients may write.</param>
@@ -25,7 +25,7 @@ namespace Marekvs.Storage.Engine;
 /// <param name="outside">What commands without keys see.</param>
 /// <param name="time">The clock.</param>
 internal sealed class CallRunner(
-    KeyspaceData data, CausalContext context, ShardLocks locks, EngineCall[] calls, CallCommit commit,
+    KeyspaceData data, CausalContext context, ShardLocks locks, CallContexts calls, CallCommit commit,
     ColdReader reader, WriteRefusals refusals, CallWaits waits, OutsideCall outside, TimeProvider time)
 {
     private long _coldCalls;
@@ -72,14 +72,15 @@ internal sealed class CallRunner(
                 return ExecuteOutcome.Parked;
             }
 
+            EngineCall call = calls.Take(ticket.SocketThread);
             try
             {
-                EngineCall call = calls[shard.Index];
                 call.Names.Hint(key);
                 return Run(ref work, call, 1UL << shard.Index, session, writer, ticket);
             }
             finally
             {
+                call.Release();
                 shard.Lock.Exit();
             }
         }
@@ -137,6 +138,7 @@ internal sealed class CallRunner(
         }
 
         bool mayTakeLong = work.RunsCommands || ticket.TakesLong;
+        EngineCall call = calls.Take(mayTakeLong ? 0 : ticket.SocketThread);
         try
         {
             if (mayTakeLong)
@@ -144,12 +146,12 @@ internal sealed class CallRunner(
                 locks.BeginLong(mask);
             }
 
-            EngineCall call = calls[BitOperations.TrailingZeroCount(mask)];
             call.Names.Hint(default);
             return Run(ref work, call, mask, session, writer, ticket);
         }
         finally
         {
+            call.Release();
             if (mayTakeLong)
             {
                 locks.LeaveLong(mask);
@@ -225,7 +227,7 @@ internal sealed class CallRunner(
         }
 
         bool writes = work.Writes;
-        using Lending loans = data.Packing.BeginWrite(writes ? mask : 0);
+        using Lending loans = data.Packing.BeginWrite(writes ? mask : 0, call.Loans);
         Shard first = locks.First(mask);
         Dot dot = default;
         Moment now = ReadClock(mask, ticket);

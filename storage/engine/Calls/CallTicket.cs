@@ -175,6 +175,9 @@ public sealed class CallTicket : IValueTaskSource, IKeyWaiter
     /// collection is paged or the journal needs its disk. The caller then moves to another thread and clears this.</summary>
     public bool MustNotBlock { get; set; }
 
+    /// <summary>The number of the thread that usually runs its calls, from 1; 0 if there is none. It only affects speed.</summary>
+    public int SocketThread { get; set; }
+
     /// <summary>Shards that the call is to enter besides those of the keys it names: it ran before, and needed them.
     /// </summary>
     internal ulong Shards { get; set; }

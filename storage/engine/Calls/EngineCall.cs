@@ -9,7 +9,7 @@ using Marekvs.Abstractions.Resp;
 namespace Marekvs.Storage.Engine;
 
 /// <summary>
-/// One running call: the keyspace as its handler sees it. A shard owns one and lends it to whoever holds its lock.
+/// One running call: the keyspace as its handler sees it. It is reused; see <see cref="CallContexts"/>.
 /// Every write is three steps: the delta goes into the entry to be, the state in memory takes the delta in, and what
 /// was there is remembered until the call has committed.
 /// </summary>
@@ -54,6 +54,7 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
     private CallSavepoint _kept;
     private CallTicket? _ticket;
     private ReplyStream? _stream;
+    private bool _isTaken;
 
     /// <param name="data">The data.</param>
     /// <param name="context">What is applied.</param>
@@ -88,6 +89,7 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
         Expiry = new CallExpiry(this, data, context, new KeyLives(data, context, reader), _deltas, _values, _elements);
         Keys = new CallKeys(this, data, context, _leases, Expiry, random);
         Names = new CallNames(data);
+        Loans = new LoanPool(_types);
         Direct = new DirectReads(this, data, reader);
         Needs.BytesMax = Direct.MissedBytesMax;
         Pages = new CallPages(data, reader, Needs, _effects, Direct);
@@ -259,6 +261,12 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
 
     /// <summary>The connection the call runs for, or null.</summary>
     public ISession? Session { get; private set; }
+
+    public LoanPool Loans { get; }
+
+    public bool TryTake() => !Volatile.Read(ref _isTaken) && !Interlocked.Exchange(ref _isTaken, true);
+
+    public void Release() => Volatile.Write(ref _isTaken, false);
 
     public void Begin(
         Moment moment, Dot dot, bool readOnly, CallTicket? ticket, ISession? session = null, bool noTouch = false,

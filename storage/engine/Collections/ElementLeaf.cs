@@ -59,7 +59,9 @@ internal sealed class ElementLeaf : ElementNode
     {
         _row = row;
         row.Bytes += ObjectCost;
-        Hold(new byte[PackedElements.First + room], folded: null);
+        byte[] block = GC.AllocateUninitializedArray<byte>(PackedElements.First + room);
+        PackedElements.Empty.CopyTo(block);
+        Hold(block, folded: null);
     }
 
     public ElementLeaf? Previous { get; private set; }

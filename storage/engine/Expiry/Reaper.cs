@@ -14,10 +14,10 @@ namespace Marekvs.Storage.Engine;
 /// <param name="context">Says up to when deadlines are final.</param>
 /// <param name="reader">Reads the store.</param>
 /// <param name="expiry">Removes a key.</param>
-/// <param name="calls">One call for each shard.</param>
+/// <param name="call">A call of its own.</param>
 /// <param name="commit">Concludes what was read first.</param>
 internal sealed class Reaper(
-    KeyspaceData data, CausalContext context, ColdReader reader, Expiry expiry, EngineCall[] calls, CallCommit commit)
+    KeyspaceData data, CausalContext context, ColdReader reader, Expiry expiry, EngineCall call, CallCommit commit)
 {
     /// <summary>What goes while a lock is held, or is read from the store in one step.</summary>
     private const int BatchMax = 1000;
@@ -120,18 +120,17 @@ internal sealed class Reaper(
     {
         lock (shard.Lock)
         {
-            EngineCall call = calls[shard.Index];
             call.Begin(Moment.At(now), default, readOnly: false, _ticket);
             (int left, long bytes) = (BatchMax, shard.ResidentBytes);
             for (; left > 0 && shard.Deadlines.First is { } entry && entry.QueuedAttention <= now; left--)
             {
-                Reap(call, shard, entry, now);
+                Reap(shard, entry, now);
             }
 
             Span<ulong> hashes = stackalloc ulong[KeysAhead.Together];
             for (int count; left > 0 && (count = shard.BlockDeadlines.TakeDue(now, hashes)) > 0; left -= count)
             {
-                ReapPacked(call, shard, hashes[..count], now);
+                ReapPacked(shard, hashes[..count], now);
             }
 
             _grownBytes += shard.ResidentBytes - bytes;
@@ -141,7 +140,7 @@ internal sealed class Reaper(
     }
 
     /// <summary>Follows hints of packed keys, some of which are stale.</summary>
-    private void ReapPacked(EngineCall call, Shard shard, ReadOnlySpan<ulong> hashes, long now)
+    private void ReapPacked(Shard shard, ReadOnlySpan<ulong> hashes, long now)
     {
         var ahead = new KeysAhead(data, areWritten: true);
         foreach (ulong hash in hashes)
@@ -150,14 +149,14 @@ internal sealed class Reaper(
         }
 
         ahead.Fetch();
-        using var loans = new Lending(data.Shards, 1UL << shard.Index);
+        using var loans = new Lending(data.Shards, 1UL << shard.Index, call.Loans);
         foreach (ulong hash in hashes)
         {
             KeySlot slot = shard.Table.Locate(hash);
             long deadline = slot.Block == 0 ? Cell.NoDeadline : KeyBlock.DeadlineIn(shard.Blocks.At(slot.Block));
             if (deadline <= now)
             {
-                Reap(call, shard, shard.Unpack(hash, slot), now);
+                Reap(shard, shard.Unpack(hash, slot), now);
             }
             else if (deadline != Cell.NoDeadline && deadline != KeyBlock.StoredDeadlineIn(shard.Blocks.At(slot.Block)))
             {
@@ -167,10 +166,10 @@ internal sealed class Reaper(
         }
     }
 
-    private void Reap(EngineCall call, Shard shard, KeyEntry entry, long now)
+    private void Reap(Shard shard, KeyEntry entry, long now)
     {
         shard.Deadlines.Remove(entry);
-        bool isComplete = TryReap(call, shard, entry, now);
+        bool isComplete = TryReap(shard, entry, now);
         if (entry.IsDropped)
         {
             return;
@@ -234,9 +233,8 @@ internal sealed class Reaper(
                     data.Checkpoints.Ask();
                 }
 
-                EngineCall call = calls[shard.Index];
                 call.Begin(Moment.At(now), default, readOnly: false, _ticket);
-                isRemoved = entry.IndexedAttention <= now && TryReap(call, shard, entry, now) && !entry.IsClientKey;
+                isRemoved = entry.IndexedAttention <= now && TryReap(shard, entry, now) && !entry.IsClientKey;
                 if (entry.IsCounted && entry.Attention > entry.StoredAttention)
                 {
                     // The row was only a lower bound. The next checkpoint moves it.
@@ -252,7 +250,7 @@ internal sealed class Reaper(
     }
 
     /// <summary>Removes what is due of a key, or notes it for the end of the round.</summary>
-    private bool TryReap(EngineCall call, Shard shard, KeyEntry entry, long now)
+    private bool TryReap(Shard shard, KeyEntry entry, long now)
     {
         bool isComplete = expiry.TryReap(call, entry, now);
         if (!isComplete)
@@ -289,7 +287,6 @@ internal sealed class Reaper(
                 return null;
             }
 
-            EngineCall call = calls[shard.Index];
             call.Begin(Moment.At(now), default, readOnly: false, _ticket);
             call.Expiry.ReapElements(entry, Expiry.ElementsAtOnce(entry));
             if (call.Needs.IsEmpty)

@@ -20,6 +20,13 @@ internal sealed class BlockEntry(KeyTypeCatalog types)
     /// <summary>The block that it presents; 0 for a new key.</summary>
     public uint Block { get; private set; }
 
+    /// <summary>Whether a shard has it. If memory runs out while it is returned, the shard's next writer returns it.</summary>
+    public bool IsLent
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    }
+
     /// <summary>The key's deadline when it was opened.</summary>
     public long OpenedDeadline { get; set; }
 

@@ -6,26 +6,23 @@ namespace Marekvs.Storage.Engine;
 /// </summary>
 /// <remarks>An entry that has become too large or complex for a block stays in the index, and so does one that is pinned
 /// or kept (<see cref="KeyEntry.Keep"/>).</remarks>
-internal sealed class KeyLoans(Shard shard, KeyTypeCatalog types)
+internal sealed class KeyLoans(Shard shard)
 {
-    /// <summary>Further keys of one write get entries of their own.</summary>
-    private const int LoansMax = 32;
-
-    private readonly BlockEntry?[] _loans = new BlockEntry?[LoansMax];
+    private readonly BlockEntry?[] _loans = new BlockEntry?[LoanPool.LoansMax];
     private int _count;
-    private bool _isOpen;
+    private LoanPool? _pool;
 
     /// <summary>A write begins. It must call <see cref="End"/> before it releases the shard's lock.</summary>
-    public void Begin() => _isOpen = true;
+    public void Begin(LoanPool pool) => _pool = pool;
 
     /// <summary>The next free loan; null outside a write, or if there are no more.</summary>
-    public BlockEntry? Next => _isOpen && _count < LoansMax ? _loans[_count] ??= new BlockEntry(types) : null;
+    public BlockEntry? Next => _count < LoanPool.LoansMax ? _pool?.FindFree() : null;
 
     /// <summary>The entry of <see cref="Next"/> is in the index now.</summary>
     public void Take(BlockEntry loan)
     {
-        (loan.Entry.IsBorrowed, loan.OpenedDeadline) = (true, loan.Entry.Deadline);
-        _count++;
+        (loan.IsLent, loan.Entry.IsBorrowed, loan.OpenedDeadline) = (true, true, loan.Entry.Deadline);
+        _loans[_count++] = loan;
     }
 
     /// <summary>The loan of a borrowed entry.</summary>
@@ -44,9 +41,11 @@ internal sealed class KeyLoans(Shard shard, KeyTypeCatalog types)
     public void End()
     {
         // The last first, since removing the last entry of the index moves no other.
-        for (_isOpen = false; _count > 0; _count--)
+        for (_pool = null; _count > 0; _count--)
         {
-            shard.Return(_loans[_count - 1]!);
+            BlockEntry loan = _loans[_count - 1]!;
+            shard.Return(loan);
+            loan.IsLent = false;
         }
     }
 }

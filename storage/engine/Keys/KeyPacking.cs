@@ -42,10 +42,10 @@ internal sealed class KeyPacking(KeyspaceData data)
 
     /// <summary>Begins a write in locked shards: packs their recent entries, and lends entries until the result is disposed. The caller
     /// holds no entry that is not pinned.</summary>
-    public Lending BeginWrite(ulong shards)
+    public Lending BeginWrite(ulong shards, LoanPool loans)
     {
         PackRecent(shards);
-        return new Lending(data.Shards, shards);
+        return new Lending(data.Shards, shards, loans);
     }
 
     /// <summary>Packs recent entries. The caller holds the shards' locks, and no entry that is not pinned.</summary>

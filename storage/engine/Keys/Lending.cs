@@ -8,11 +8,11 @@ internal readonly ref struct Lending
     private readonly Shard[] _shards;
     private readonly ulong _mask;
 
-    public Lending(Shard[] shards, ulong mask)
+    public Lending(Shard[] shards, ulong mask, LoanPool pool)
     {
         for ((_shards, _mask) = (shards, mask); mask != 0; mask &= mask - 1)
         {
-            shards[BitOperations.TrailingZeroCount(mask)].Loans.Begin();
+            shards[BitOperations.TrailingZeroCount(mask)].Loans.Begin(pool);
         }
     }
 

@@ -67,7 +67,7 @@ internal sealed class Shard
     {
         (Index, _slices, _bundledMax) = (index, slices, bundledMax);
         (_partitions, _types) = (partitions, types);
-        Loans = new KeyLoans(this, types);
+        Loans = new KeyLoans(this);
         Blocks = new KeyBlocks(types, hashSeed);
         Table = new KeyTable(slices, Blocks);
         DirtyRows = new DirtyRows(partitions);

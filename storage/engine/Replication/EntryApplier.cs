@@ -19,6 +19,7 @@ internal sealed class EntryApplier(
     private const int JoinedRecordBytes = 16;
 
     private readonly RecordJoins _joins = new(data, context, reader, tombstones, changes);
+    private readonly LoanPool _loans = new(data.Types);
     private readonly RecordWriter _scratch = new();
     private Stamp _deferred;
 
@@ -144,7 +145,7 @@ internal sealed class EntryApplier(
     public void JoinInRun(in ReplicatedEntry entry, Shard shard, Stamp closed)
     {
         ulong mask = 1UL << shard.Index;
-        using Lending loans = data.Packing.BeginWrite(mask);
+        using Lending loans = data.Packing.BeginWrite(mask, _loans);
         _joins.Effects.Streamed = entry.Stamp;
         JoinJournaled(entry, mask, closed, mayEvict: false);
     }
@@ -195,7 +196,7 @@ internal sealed class EntryApplier(
         }
 
         // Flushes, publications and scans keep entries of their own.
-        using Lending loans = data.Packing.BeginWrite(mayScan ? 0 : mask);
+        using Lending loans = data.Packing.BeginWrite(mayScan ? 0 : mask, _loans);
         JoinJournaled(entry, mask, entry.Closed, mayEvict: true);
 
         // Before anybody can see what was joined and delete it: a delete says what it saw by the vector.

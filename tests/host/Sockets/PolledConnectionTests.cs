@@ -15,7 +15,7 @@ public sealed class PolledConnectionTests : IAsyncDisposable
     /// <summary>More than the system holds for a socket.</summary>
     private const int ManyBytes = 4 * 1024 * 1024;
 
-    private readonly SocketPoller _poller = new("sockets");
+    private readonly SocketPoller _poller = new(index: 0);
     private readonly Socket _client = new(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true, ReceiveBufferSize = ManyBytes / 32 };
     private readonly Lazy<PolledConnection> _connection;
 
