@@ -11,7 +11,10 @@ public sealed class DatabaseDigestTests : IAsyncDisposable
 {
     private const int Databases = 6;
     private const int Keys = 200;
-    private const int DigestBytes = Limits.DigestBuckets * sizeof(ulong);
+
+    /// <summary>The keys fall into about 140 buckets, and a digest grows by 32 at a time.</summary>
+    private const int DigestBytes = 160 * sizeof(ulong);
+
     private static readonly ushort Partition = KeyspaceData.PartitionOf("p"u8);
 
     private readonly Sites _sites = new(2, new RunnerSettings(Shards: 1));
