@@ -243,6 +243,25 @@ public sealed class DirtyBlockTests : IAsyncDisposable
         Assert.AreEqual((1, 0), (_runner.Keyspace.Statistics.ScrubRounds, _runner.Keyspace.Statistics.DigestMismatches));
     }
 
+    [TestMethod]
+    [DataRow("SET k 1")]
+    [DataRow("HSET k a 1")]
+    public async Task Block_ThatTheScrubReadsDuringItsCheckpoint_IsCleanAfterwards(string write)
+    {
+        WriteAndPack(write);
+        Store.HoldsCommits = true;
+        Task checkpoint = _runner.Keyspace.CheckpointAsync();
+        Assert.IsTrue(SpinWait.SpinUntil(() => Store.IsHoldingCommit, TimeSpan.FromMinutes(1)));
+        lock (Shard.Lock)
+        {
+            Assert.IsNotNull(Shard.FindAhead(_runner.Keyspace.Data.HashOf("k"u8), "k"u8));
+        }
+
+        Store.HoldsCommits = false;
+        await checkpoint;
+        Assert.AreEqual(0, _runner.Keyspace.Statistics.DirtyKeys);
+    }
+
     private async Task DeleteStoredAsync(string write)
     {
         _runner.Run(write);

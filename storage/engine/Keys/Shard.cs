@@ -137,9 +137,10 @@ internal sealed class Shard
     public KeyEntry? Find(ulong hash, ReadOnlySpan<byte> name) =>
         Table.Locate(hash, name) is var slot && slot.Block != 0 ? Unpack(hash, slot) : Table.EntryAt(slot);
 
-    /// <summary>The same, but null for a packed key that the store has as it is.</summary>
+    /// <summary>The entry of a key, to be read. A packed key is copied, since unpacking one that is being saved would make it dirty again.</summary>
+    /// <returns>Null for a packed key that the store has as it is.</returns>
     public KeyEntry? FindAhead(ulong hash, ReadOnlySpan<byte> name) =>
-        Table.Locate(hash, name).Has(SlotMarks.Entry | SlotMarks.Unsaved) ? Find(hash, name) : null;
+        Table.Locate(hash, name) is var slot && slot.Block != 0 && slot.Has(SlotMarks.Unsaved) ? Blocks.Copy(hash, slot.Block) : Table.EntryAt(slot);
 
     /// <summary>Whether memory tells what a key is, be it that it was deleted.</summary>
     public bool Has(ulong hash, ReadOnlySpan<byte> name) => Table.Locate(hash, name).Exists;
