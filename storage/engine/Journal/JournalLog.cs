@@ -35,6 +35,9 @@ internal sealed class JournalLog : IDisposable
     /// <summary>The part of a segment that is left to deletes when no other is ready.</summary>
     private const int PartForDeletes = 8;
 
+    /// <summary>Whenever the end passes a multiple of this, the preparing thread makes twice as much present behind it.</summary>
+    private const long PreparedStepBytes = 2 * MappedFile.PresentStepBytes;
+
     private readonly string _directory;
     private readonly int _segmentBytes;
     private readonly ILogger _logger;
@@ -284,6 +287,11 @@ internal sealed class JournalLog : IDisposable
         finally
         {
             _appendLock.Exit();
+        }
+
+        if (end % PreparedStepBytes < padded)
+        {
+            _prepareNext.Set();
         }
 
         _growth.Raise();
@@ -624,7 +632,7 @@ internal sealed class JournalLog : IDisposable
         return null;
     }
 
-    /// <summary>Keeps one segment ready ahead of the writer, so that rolling over costs nothing.</summary>
+    /// <summary>Keeps pages and one segment ready ahead of the writer, so that neither is made under the append lock.</summary>
     private void PrepareSegments()
     {
         while (true)
@@ -635,7 +643,24 @@ internal sealed class JournalLog : IDisposable
                 return;
             }
 
+            PreparePages();
             PrepareSegment();
+        }
+    }
+
+    private void PreparePages()
+    {
+        JournalSegment segment;
+        long offset;
+        lock (_appendLock)
+        {
+            (segment, offset) = (_current, _end - _current.First);
+        }
+
+        // The pages of an idle node are left alone.
+        if (offset >= PreparedStepBytes)
+        {
+            segment.Populate(offset, 2 * PreparedStepBytes);
         }
     }
 

@@ -178,6 +178,9 @@ internal sealed class JournalSegment : IDisposable
     /// <inheritdoc cref="MappedFile.Room"/>
     public Span<byte> Room(long offset, int count) => _file.Room(offset, count);
 
+    /// <inheritdoc cref="MappedFile.Populate"/>
+    public void Populate(long offset, long count) => _file.Populate(offset, count);
+
     /// <inheritdoc cref="MappedFile.Flush"/>
     public void Flush(long from, long to, FileSync sync) => _file.Flush(from, to, sync);
 

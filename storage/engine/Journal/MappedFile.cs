@@ -9,8 +9,10 @@ namespace Marekvs.Storage.Engine;
 /// process. The kernel is told which pages are needed next and which no more.</summary>
 internal sealed unsafe partial class MappedFile : IDisposable
 {
+    /// <summary>Pages are made present in steps of this size, which costs a fraction of a fault for each.</summary>
+    public const long PresentStepBytes = 256 * 1024;
+
     private const long PageBytes = 4096;
-    private const long PresentAheadBytes = 256 * 1024;
 
     /// <summary>Written pages are unmapped in steps of this size, so that they do not add up in the process between two syncs.</summary>
     private const long UnmapStepBytes = 1024 * 1024;
@@ -25,6 +27,9 @@ internal sealed unsafe partial class MappedFile : IDisposable
     private readonly FileStream _file;
     private readonly MemoryMappedFile _map;
     private readonly MemoryMappedViewAccessor _view;
+
+    // Held to make pages present, and to close the file.
+    private readonly Lock _pagesLock = new();
 
     // Null once closed: what a late caller would touch may long be somebody else's memory.
     private byte* _start;
@@ -45,7 +50,7 @@ internal sealed unsafe partial class MappedFile : IDisposable
 
     public long Length { get; }
 
-    public long PresentBytes => _present;
+    public long PresentBytes => Volatile.Read(ref _present);
 
     private byte* Start
     {
@@ -92,15 +97,29 @@ internal sealed unsafe partial class MappedFile : IDisposable
         return new Span<byte>(Start + offset, count);
     }
 
-    /// <summary>Room to write into. The pages ahead are made present many at a time, which costs a fraction of a fault
-    /// for each.</summary>
+    /// <summary>Room to write into.</summary>
     public Span<byte> Room(long offset, int count)
     {
-        long end = offset + count;
-        if (end > _present)
+        if (offset + count > PresentBytes)
         {
-            long from = Math.Max(_present, offset & ~(PageBytes - 1));
-            long to = Math.Min(Length, Math.Max(end, from + PresentAheadBytes));
+            Populate(offset, count);
+        }
+
+        return Bytes(offset, count);
+    }
+
+    /// <summary>Makes the pages present that the writer needs next, and unmaps those that it has left behind. Any thread may call it.</summary>
+    public void Populate(long offset, long count)
+    {
+        lock (_pagesLock)
+        {
+            if (_start == null || offset < 0 || Math.Min(Length, offset + count) <= _present)
+            {
+                return;
+            }
+
+            long from = Math.Max(_present, offset) & ~(PageBytes - 1);
+            long to = Math.Min(Length, Math.Max(offset + count, from + PresentStepBytes));
             if (offset - _unmapped >= 2 * UnmapStepBytes)
             {
                 Release(_unmapped, _unmapped = (offset & ~(UnmapStepBytes - 1)) - UnmapStepBytes);
@@ -108,10 +127,8 @@ internal sealed unsafe partial class MappedFile : IDisposable
 
             HeapRoom.OfProcess.Pace(to - from);
             Advise(from, to, MemoryAdvice.PopulateForWriting);
-            _present = to;
+            Volatile.Write(ref _present, to);
         }
-
-        return Bytes(offset, count);
     }
 
     /// <summary>Writes changed pages to the disk.</summary>
@@ -158,12 +175,16 @@ internal sealed unsafe partial class MappedFile : IDisposable
 
     public void Dispose()
     {
-        if (_start == null)
+        lock (_pagesLock)
         {
-            return;
+            if (_start == null)
+            {
+                return;
+            }
+
+            _start = null;
         }
 
-        _start = null;
         _view.SafeMemoryMappedViewHandle.ReleasePointer();
         _view.Dispose();
         _map.Dispose();
