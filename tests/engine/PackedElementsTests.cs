@@ -79,12 +79,12 @@ public sealed class PackedElementsTests
         var dot = new Dot(new Stamp(ulong.MaxValue), new Origin(uint.MaxValue));
         for (byte i = 0; i < 200; i++)
         {
-            _packed.Add([1, i], Value(dot, new byte[i]), ElementMarks.Stored);
+            _packed.Add([1, i], Value(dot, new byte[2 * i]), ElementMarks.Stored);
         }
 
         Assert.IsFalse(_packed.IsPacked);
         Assert.AreEqual((200, 200), (_packed.Count, _packed.Weight));
-        Assert.AreEqual(99, _packed.Find([1, 99]).State.Length);
+        Assert.AreEqual(198, _packed.Find([1, 99]).State.Length);
         Assert.AreEqual(ElementMarks.Stored, _packed.Find([1, 0]).Marks);
 
         RecordState mortal = Value(dot, [5]);

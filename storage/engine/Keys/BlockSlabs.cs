@@ -17,7 +17,7 @@ namespace Marekvs.Storage.Engine;
 internal sealed unsafe class BlockSlabs
 {
     /// <summary>The largest block.</summary>
-    public const int BlockBytesMax = 16 * 1024;
+    public const int BlockBytesMax = 32 * 1024;
 
     private const int SlabBits = 20;
     private const int SlabBytes = 1 << SlabBits;
