@@ -37,12 +37,12 @@ internal sealed class SustainedComparison(int rounds, int scale)
         }
     }
 
-    /// <summary>Runs a tenth of each workload, so that the JIT compilers of Marekvs and Garnet are not measured.</summary>
+    /// <summary>Runs part of each workload, so that the JIT compilers of Marekvs and Garnet are not measured.</summary>
     private async Task WarmUpAsync(Deployment servers, IReadOnlyList<SustainedWorkload> workloads, bool checkpoint)
     {
         foreach (SustainedWorkload workload in workloads)
         {
-            await LoadAsync(servers, workload.Scale(Math.Max(1, scale / 10)) with { Bursts = 1 });
+            await LoadAsync(servers, workload.Scale(Math.Max(1, scale * workload.WarmUpPercent / 100)) with { Bursts = 1 });
             await (checkpoint ? CheckpointAsync(servers) : Task.CompletedTask);
         }
     }
@@ -55,7 +55,7 @@ internal sealed class SustainedComparison(int rounds, int scale)
         }
     }
 
-    public async Task<LoadResult> MeasureAsync(Deployment servers, SustainedWorkload workload, bool checkpoint)
+    private async Task<LoadResult> MeasureAsync(Deployment servers, SustainedWorkload workload, bool checkpoint)
     {
         workload = workload.Scale(scale);
         if (!workload.UsesPreviousData)

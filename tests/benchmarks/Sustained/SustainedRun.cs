@@ -110,8 +110,6 @@ internal static class SustainedRun
             [.. cluster.Nodes.Select(static node => node.Resp)],
             () => cluster.Nodes.Aggregate(TimeSpan.Zero, static (sum, node) => sum + node.ProcessorTime));
 
-        // Otherwise the JIT compilers of three processes would outweigh the requests.
-        await comparison.MeasureAsync(marekvs, SustainedWorkload.Replicated with { Name = "warm-up" }, checkpoint: true);
         await comparison.RunAsync("Three replicas", [SustainedWorkload.Replicated], marekvs, valkey);
     }
 }

@@ -37,7 +37,7 @@ internal sealed record SustainedWorkload(string Name, int Requests, int Range, s
         new("SET, mostly overwrites", 1_000_000, Keys, $"SET k:__rand_int__ {Value}") { Bursts = 20, UsesPreviousData = true },
     ];
 
-    public static SustainedWorkload Replicated { get; } = new("SET, from empty", 1_000_000, Keys, $"SET k:__rand_int__ {Value}");
+    public static SustainedWorkload Replicated { get; } = new("SET, from empty", 1_000_000, Keys, $"SET k:__rand_int__ {Value}") { WarmUpPercent = 100 };
 
     /// <summary>Single writes to many collections of about 90 short elements. A fill adds 60 to a random key.</summary>
     public static IReadOnlyList<SustainedWorkload> OfCollections { get; } =
@@ -54,6 +54,9 @@ internal sealed record SustainedWorkload(string Name, int Requests, int Range, s
 
     /// <summary>Whether it runs on the previous workload's data instead of an empty database.</summary>
     public bool UsesPreviousData { get; private init; }
+
+    /// <summary>How much of it runs before the measurement. Several nodes on one machine take longer to compile their code.</summary>
+    public int WarmUpPercent { get; private init; } = 10;
 
     public int Pipeline { get; private init; } = 16;
 
