@@ -69,7 +69,7 @@ internal static class ListEdits
             return Reply.Error("ERR too many inserts between the same two elements; push the list anew"u8);
         }
 
-        ListPush.Put(key, position, call.Args[4], ListRecord.AnchorIn(key));
+        new ListPush(ListEnd.Right, ListRecord.AnchorIn(key)).Put(key, position, call.Args[4]);
         call.Keyspace.Notify(KeyspaceEvents.List, "linsert", key.Name);
         return Reply.Integer(key.Count(ListRecord.Type));
     }

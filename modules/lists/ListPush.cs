@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
 
@@ -8,9 +9,12 @@ namespace Marekvs.Modules.Lists;
 /// <param name="anchor">See <see cref="ListRecord.AnchorIn"/>; null for a plain push.</param>
 internal struct ListPush(ListEnd end, Dot? anchor = null)
 {
-    private const int ValueBytesOnStack = 512;
+    private const int PayloadBytesInline = 128;
+    private const int PayloadBytesOnStack = 512;
 
     private int _index;
+    private PositionBytes _position;
+    private PayloadBytes _payload;
 
     /// <summary>Pushes the next value.</summary>
     internal void Add(Key key, ReadOnlySpan<byte> value)
@@ -21,9 +25,21 @@ internal struct ListPush(ListEnd end, Dot? anchor = null)
             _index = 0;
         }
 
-        Span<byte> position = stackalloc byte[ListPosition.RootBytes];
-        ListPosition.WritePushed(position, end, key.Dot, (ushort)_index++);
-        Put(key, position, value, anchor);
+        ListPosition.WritePushed(_position, end, key.Dot, (ushort)_index++);
+        Put(key, _position, value);
+    }
+
+    /// <summary>Puts a new element at a position made of the call's dot.</summary>
+    internal void Put(Key key, scoped ReadOnlySpan<byte> position, ReadOnlySpan<byte> value)
+    {
+        if (anchor is null && value.Length < PayloadBytesInline)
+        {
+            key.Put(ListRecord.Kind, position, PayloadOf(value, _payload), new PutOptions(isNew: true));
+        }
+        else
+        {
+            PutAny(key, position, value);
+        }
     }
 
     /// <summary>Adds a value at the right end of a new list, at the position that a push would give it.</summary>
@@ -36,24 +52,31 @@ internal struct ListPush(ListEnd end, Dot? anchor = null)
 
         Span<byte> position = stackalloc byte[ListPosition.RootBytes];
         ListPosition.WritePushed(position, ListEnd.Right, call.Dot, (ushort)index);
-        int length = value.Length + 1;
-        Span<byte> payload = length <= ValueBytesOnStack ? stackalloc byte[length] : new byte[length];
-        ListValue.WritePushed(payload, value);
-        result.Put(ListRecord.Kind, position, payload);
+        result.Put(ListRecord.Kind, position, PayloadOf(value, stackalloc byte[PayloadBytesOnStack]));
     }
 
-    /// <summary>Puts a new element at a position made of the call's dot.</summary>
-    internal static void Put(Key key, ReadOnlySpan<byte> position, ReadOnlySpan<byte> value, Dot? anchor)
+    private static Span<byte> PayloadOf(ReadOnlySpan<byte> value, Span<byte> room)
     {
-        if (anchor is not null)
-        {
-            key.Put(ListRecord.Kind, position, ListValue.WithAnchor(anchor.Value, value), new PutOptions(isNew: true));
-            return;
-        }
-
-        int length = value.Length + 1;
-        Span<byte> payload = length <= ValueBytesOnStack ? stackalloc byte[length] : new byte[length];
+        Span<byte> payload = value.Length < room.Length ? room[..(value.Length + 1)] : new byte[value.Length + 1];
         ListValue.WritePushed(payload, value);
-        key.Put(ListRecord.Kind, position, payload, new PutOptions(isNew: true));
+        return payload;
+    }
+
+    private readonly void PutAny(Key key, scoped ReadOnlySpan<byte> position, ReadOnlySpan<byte> value) => key.Put(
+        ListRecord.Kind,
+        position,
+        anchor is { } root ? ListValue.WithAnchor(root, value) : PayloadOf(value, stackalloc byte[PayloadBytesOnStack]),
+        new PutOptions(isNew: true));
+
+    [InlineArray(ListPosition.RootBytes)]
+    private struct PositionBytes
+    {
+        private byte _first;
+    }
+
+    [InlineArray(PayloadBytesInline)]
+    private struct PayloadBytes
+    {
+        private byte _first;
     }
 }

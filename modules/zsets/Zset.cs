@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
@@ -37,7 +38,7 @@ internal readonly ref struct Zset(Key key)
     /// <param name="isUpdate">See <see cref="PutOptions.IsUpdate"/>.</param>
     internal void Put(ReadOnlySpan<byte> member, double score, DotState mark = DotState.Live, bool isUpdate = false)
     {
-        Span<byte> payload = stackalloc byte[Score.Length];
+        InlineArray8<byte> payload = default;
         Score.Write(payload, score);
         DotState state = Key.Call.IsAlone ? DotState.Live : mark;
         var options = new PutOptions(state: state, ifChanged: true) { IsUpdate = isUpdate };

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Records;
 using Marekvs.Abstractions.Resp;
@@ -7,8 +8,6 @@ namespace Marekvs.Modules.Zsets;
 /// <summary>ZADD, ZINCRBY, ZREM, ZSCORE, ZMSCORE, ZCARD.</summary>
 internal static class ZsetMembers
 {
-    private const int ScoresOnStack = 8;
-
     internal static Reply Add(in CommandCall call) => Add(call, increments: false);
 
     internal static Reply Increment(in CommandCall call) => Add(call, increments: true);
@@ -103,7 +102,8 @@ internal static class ZsetMembers
         }
 
         int count = (call.Args.Count - first) / 2;
-        Span<double> scores = count <= ScoresOnStack ? (stackalloc double[ScoresOnStack])[..count] : new double[count];
+        InlineArray8<double> few = default;
+        Span<double> scores = count <= ((Span<double>)few).Length ? few[..count] : new double[count];
         for (int i = 0; i < scores.Length; i++)
         {
             if (!RedisNumber.TryParseDouble(call.Args[first + (2 * i)], out scores[i]))

@@ -40,6 +40,15 @@ internal sealed class CallDeltas(CausalContext context, CallEffects effects)
         }
     }
 
+    /// <summary>The same for a record that does not exist.</summary>
+    public void RenewStamp()
+    {
+        if (_hasRemoved)
+        {
+            Renew();
+        }
+    }
+
     /// <summary>Takes a new stamp.</summary>
     [MethodImpl(MethodImplOptions.NoInlining)]
     public void Renew()

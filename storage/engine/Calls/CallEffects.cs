@@ -104,13 +104,9 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
     public int BeginRecord(KeyEntry key, byte tag, ReadOnlySpan<byte> element)
     {
         bool repeatsKey = key == _sharedKey;
-        if (data.LargeKeys.SharesName(key.NameSpan.Length))
+        if (!repeatsKey)
         {
             _sharedKey = key;
-        }
-        else
-        {
-            EndKey();
         }
 
         return JournalEntry.BeginRecord(Body, key.Partition, key.NameSpan, tag, element, repeatsKey);
@@ -306,9 +302,10 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
     public void AddElement(KeyEntry entry, ReadOnlySpan<byte> suffix, in RecordState state)
     {
         Collection elements = ElementsOf(entry);
-        RememberElement(entry, suffix, default, wasKnown: true, state);
+        RecordState absent = default;
+        RememberElement(entry, suffix, absent, wasKnown: true, state);
         elements.Add(suffix, state);
-        Derive(entry, suffix, default, state);
+        Derive(entry, suffix, absent, state);
     }
 
     /// <summary>Replaces a collection's time-to-live register.</summary>

@@ -863,8 +863,10 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
     public override void RemoveAt(Key key, RecordKind kind, ElementCursor walk)
     {
         KeyEntry? entry = SeenUnswept(key);
-        Invariant.That(entry is not null && walk is RecordCursor, "a walk stands on an element of an existing key");
-        _elements.RemoveAt(entry, kind, (RecordCursor)walk);
+        Invariant.That(entry is not null, "a walk stands on an element of an existing key");
+
+        // The test for a sealed class does not walk the type hierarchy.
+        _elements.RemoveAt(entry, kind, walk as TreeCursor ?? (RecordCursor)walk);
     }
 
     public override bool HasMissed => !Needs.IsEmpty;

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Marekvs.Abstractions;
 
 namespace Marekvs.Storage.Engine;
@@ -58,7 +59,11 @@ internal sealed class UndoSteps
     /// <summary>Asked whether a call may go on that has changed much.</summary>
     public HeapRoom? Room { get; set; }
 
-    public ref UndoStep this[int index] => ref _blocks[index >> BlockBits][index & (BlockSteps - 1)];
+    public ref UndoStep this[int index]
+    {
+        [MethodImpl(MethodImplOptions.AggressiveInlining)]
+        get => ref _blocks[index >> BlockBits][index & (BlockSteps - 1)];
+    }
 
     /// <summary>Sees to it that there is place for another step; nothing has changed when there is none.</summary>
     /// <exception cref="InsufficientMemoryException">The call has taken what there is.</exception>
@@ -78,31 +83,14 @@ internal sealed class UndoSteps
     /// <param name="count">How many remain.</param>
     public void Truncate(int count)
     {
-        // Nearly all calls have a step or two.
-        if (Count <= BlockSteps && _blocks.Count <= BlocksKept)
+        while (Count > count)
         {
-            foreach (ref UndoStep step in _blocks[0].AsSpan(count..Count))
-            {
-                step = default;
-            }
-
-            Count = count;
-            return;
+            this[--Count] = default;
         }
 
-        int kept = Math.Max(BlocksKept, (count + BlockSteps - 1) >> BlockBits);
-        if (_blocks.Count > kept)
+        while (_blocks.Count > BlocksKept && (_blocks.Count - 1) << BlockBits >= count)
         {
-            _blocks.RemoveRange(kept, _blocks.Count - kept);
+            _blocks.RemoveAt(_blocks.Count - 1);
         }
-
-        int used = Math.Min(Count, _blocks.Count << BlockBits);
-        for (int from = count, next; from < used; from = next)
-        {
-            next = Math.Min(used, ((from >> BlockBits) + 1) << BlockBits);
-            Array.Clear(_blocks[from >> BlockBits], from & (BlockSteps - 1), next - from);
-        }
-
-        Count = count;
     }
 }

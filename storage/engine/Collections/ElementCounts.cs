@@ -23,7 +23,11 @@ internal struct ElementCounts
     public long Total { get; private set; }
 
     /// <summary>How many kinds there are or were.</summary>
-    public readonly int Kinds => _taken + (_others?.Length ?? 0);
+    public readonly int Kinds
+    {
+        [MethodImpl(MethodImplOptions.AggressiveInlining)]
+        get => _taken + (_others?.Length ?? 0);
+    }
 
     /// <summary>One of these, in the order in which they came.</summary>
     public readonly (byte Tag, long Count) this[int index] =>

@@ -28,13 +28,15 @@ internal static class ElementSuffix
     public static void Write(RecordWriter writer, RecordKind kind, ReadOnlySpan<byte> name)
     {
         writer.Clear();
-        writer.WriteByte(kind.Tag);
-        if (kind.Order == ElementOrder.ByHash)
+        int nameAt = LeastLength(kind);
+        Span<byte> suffix = writer.Reserve(nameAt + name.Length);
+        suffix[0] = kind.Tag;
+        if (nameAt == NameAtAfterHash)
         {
-            WriteHash(writer.Reserve(sizeof(uint)), name);
+            WriteHash(suffix[NameAt..], name);
         }
 
-        writer.WriteBytes(name);
+        name.CopyTo(suffix[nameAt..]);
     }
 
     /// <summary>Bytes of the suffix of an element without a name.</summary>

@@ -57,7 +57,11 @@ internal sealed partial class ElementTree
     public int Weight => _root is null ? Count : _root.Weight;
 
     /// <summary>Whether the elements are in the <see cref="Rows"/>.</summary>
-    public bool IsPacked => _root is null && _view is null;
+    public bool IsPacked
+    {
+        [MethodImpl(MethodImplOptions.AggressiveInlining)]
+        get => _root is null && _view is null;
+    }
 
     public ElementRows Rows { get; } = new();
 

@@ -524,7 +524,7 @@ internal sealed class ElementVerbs(
         ReadOnlySpan<byte> payload,
         long deadline)
     {
-        deltas.RenewStamp(default);
+        deltas.RenewStamp();
         deltas.PutPlain(entry, kind, element, payload, deadline);
         RecordState state = deltas.Plain(deadline);
         effects.Payloads.Fill(ref state, suffix, payload);

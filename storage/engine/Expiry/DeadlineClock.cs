@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Marekvs.Abstractions.Crdt;
 
 namespace Marekvs.Storage.Engine;
@@ -121,5 +122,6 @@ internal readonly record struct Moment(long Now, long Passed, long Spared, long 
     public Moment SparingAll() => this with { Passed = 0, Spared = long.MaxValue };
 
     /// <summary>Whether a deadline has passed.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public bool IsPast(long deadline) => deadline <= Passed || (deadline <= Now && deadline > Spared);
 }

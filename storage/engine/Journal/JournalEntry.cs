@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.IO.Hashing;
+using System.Runtime.CompilerServices;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Crdt;
 
@@ -81,25 +82,25 @@ internal static class JournalEntry
     public static Origin OriginOf(ReadOnlySpan<byte> entry) => new(BinaryPrimitives.ReadUInt32LittleEndian(entry[32..]));
 
     /// <summary>Begins a record; the delta is written next and closed with <see cref="EndRecord"/>.</summary>
-    /// <remarks>With <c>repeatsKey</c> the name is omitted: see <see cref="RecordEnumerator.RepeatsKey"/>.</remarks>
+    /// <remarks>With <c>repeatsKey</c> the name is omitted, unless it is very long: see <see cref="RecordEnumerator.RepeatsKey"/>.</remarks>
     /// <returns>A token for <see cref="EndRecord"/>.</returns>
     public static int BeginRecord(
         RecordWriter body, ushort partition, ReadOnlySpan<byte> name, byte tag, ReadOnlySpan<byte> element, bool repeatsKey = false)
     {
-        body.WriteUInt16(repeatsKey ? (ushort)(partition | RepeatedKeyFlag) : partition);
-        if (!repeatsKey)
+        if (repeatsKey && name.Length is > 0 and <= Limits.RepeatedNameBytesMax)
         {
-            body.WriteLength(name.Length);
-            body.WriteBytes(name);
+            body.WriteUInt16((ushort)(partition | RepeatedKeyFlag));
+        }
+        else
+        {
+            Span<byte> key = body.Reserve(sizeof(ushort) + SizeOfRun(name));
+            BinaryPrimitives.WriteUInt16LittleEndian(key, partition);
+            WriteRun(key, sizeof(ushort), name);
         }
 
-        body.WriteByte(tag);
-        body.WriteLength(element.Length);
-        if (!element.IsEmpty)
-        {
-            body.WriteBytes(element);
-        }
-
+        Span<byte> address = body.Reserve(1 + SizeOfRun(element));
+        address[0] = tag;
+        WriteRun(address, 1, element);
         return BeginDelta(body);
     }
 
@@ -140,6 +141,18 @@ internal static class JournalEntry
     /// <summary>Reads the records of an entry.</summary>
     public static RecordEnumerator Records(ReadOnlySpan<byte> entry) =>
         new(entry[HeaderBytes..], BinaryPrimitives.ReadUInt32LittleEndian(entry[36..]));
+
+    private static int SizeOfRun(ReadOnlySpan<byte> run) => (run.Length < 0x80 ? 1 : Varints.SizeOf((uint)run.Length)) + run.Length;
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static void WriteRun(Span<byte> to, int at, ReadOnlySpan<byte> run)
+    {
+        Varints.Write(to, ref at, (uint)run.Length);
+        if (!run.IsEmpty)
+        {
+            run.CopyTo(to[at..]);
+        }
+    }
 
     internal ref struct RecordEnumerator(ReadOnlySpan<byte> body, uint count)
     {

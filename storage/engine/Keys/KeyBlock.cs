@@ -471,6 +471,7 @@ internal sealed class KeyBlock(KeyTypeCatalog types)
         }
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static void WriteUInt64(ref Span<byte> rest, ulong value)
     {
         BinaryPrimitives.WriteUInt64LittleEndian(rest, value);
@@ -483,6 +484,7 @@ internal sealed class KeyBlock(KeyTypeCatalog types)
         rest = rest[sizeof(uint)..];
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static ulong ReadUInt64(ref ReadOnlySpan<byte> rest)
     {
         ulong value = BinaryPrimitives.ReadUInt64LittleEndian(rest);

@@ -56,6 +56,7 @@ internal struct RecordState
     /// <summary>The effective deadline, or <see cref="Cell.NoDeadline"/>.</summary>
     public long Deadline
     {
+        [MethodImpl(MethodImplOptions.AggressiveInlining)]
         readonly get => _deadline == 0 ? Cell.NoDeadline : _deadline - 1;
         set => _deadline = value == Cell.NoDeadline ? 0 : value + 1;
     }

@@ -42,9 +42,6 @@ internal readonly struct LargeKeyLimits(int? records, int? sentWholeBytes = null
     /// <summary>The memory that a call needs to reset every counter of a collection.</summary>
     public static long ResetCostOf(KeyEntry key) => CostOf(key.Elements!) + (key.Elements!.Counts.Total * ResetNameCost(key.Name));
 
-    /// <summary>Whether consecutive journal records share a key name. <see cref="RecordCost"/> covers a short one.</summary>
-    public bool SharesName(int nameBytes) => nameBytes > (records is null ? RecordCost : 0) && nameBytes <= Limits.RepeatedNameBytesMax;
-
     public int BatchBytes(long memoryMax) =>
         (int)Math.Min(((records * RecordCost) ?? Limits.LargeKeyBytes) / BatchesPerLargeKey, Limits.WorkingBytes(memoryMax) / BatchesInWorkingMemory);
 

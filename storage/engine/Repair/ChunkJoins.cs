@@ -634,7 +634,7 @@ internal sealed class ChunkJoins(
 
     /// <remarks>All records of an entry are of one key.</remarks>
     private int BeginRecord(ushort partition, ReadOnlySpan<byte> name, ReadOnlySpan<byte> suffix) => JournalEntry.BeginRecord(
-        _body, partition, name, suffix[0], RecordCheck.NameIn(data.Types, suffix), _body.Length > 0 && data.LargeKeys.SharesName(name.Length));
+        _body, partition, name, suffix[0], RecordCheck.NameIn(data.Types, suffix), repeatsKey: _body.Length > 0);
 
     private bool IsMine(ushort partition, Dot dot) => HasContext && context.IsApplied(partition, dot);
 
