@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.Numerics;
 using System.Runtime.CompilerServices;
 
 namespace Marekvs.Abstractions.Crdt;
@@ -186,13 +185,8 @@ public sealed class RecordWriter
     [MethodImpl(MethodImplOptions.NoInlining)]
     private void WriteLongVarint(ulong value)
     {
-        Span<byte> bytes = Reserve((int)((uint)BitOperations.Log2(value) / 7) + 1);
-        for (int i = 0; i < bytes.Length; i++, value >>= 7)
-        {
-            bytes[i] = (byte)(value | 0x80);
-        }
-
-        bytes[^1] &= 0x7F;
+        int at = 0;
+        Varints.Write(Reserve(Varints.SizeOf(value)), ref at, value);
     }
 
     [MethodImpl(MethodImplOptions.NoInlining)]

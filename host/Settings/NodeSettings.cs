@@ -125,11 +125,16 @@ internal sealed class NodeSettings
         ReloadSeconds = Get(SettingTable.TlsReloadSeconds),
     };
 
-    public int Shards =>
-        Get(SettingTable.Shards) is > 0 and int given ? given : Math.Min(64, Environment.ProcessorCount);
+    /// <summary>By default four for each socket thread, so that most commands find their shard free.</summary>
+    public int Shards => Get(SettingTable.Shards) is > 0 and int given ? given
+        : Environment.ProcessorCount == 1 ? 1
+        : Math.Clamp(2 * Environment.ProcessorCount, 8, 64);
 
-    public int SocketThreads =>
-        Get(SettingTable.SocketThreads) is > 0 and int given ? given : Math.Max(1, Environment.ProcessorCount / 2);
+    public int SocketThreads => Get(SettingTable.SocketThreads) is > 0 and int given ? given
+        : Math.Max(Math.Min(2, Environment.ProcessorCount), Environment.ProcessorCount / 2);
+
+    /// <summary>Half of the cores are left to commands.</summary>
+    public int CheckpointWriters => Math.Max(1, Math.Min(Shards, Environment.ProcessorCount) / 2);
 
     /// <summary>The memory for data as it is given; 0 when it is not.</summary>
     public long GivenMemoryMax => Get(SettingTable.MemoryMax).On(MemoryLimit > 0 ? MemoryLimit : MachineMemory.Bytes);

@@ -86,7 +86,7 @@ internal static class SettingTable
 
     public static readonly Setting<int> Shards = new(
         "node.shards", "MAREKVS_SHARDS", "auto", NumberOrAuto(1, 64),
-        "Number of lock shards, the parts of the keyspace that can be written in parallel; auto: one per core.");
+        "Number of lock shards, the parts of the keyspace that can be written in parallel; auto: two per core, from 8 to 64, and one on a single core.");
 
     public static readonly Setting<int> Databases = new(
         "node.databases", "MAREKVS_DATABASES", "16", Number(1, StoredName.Spaces),
@@ -203,7 +203,7 @@ internal static class SettingTable
 
     public static readonly Setting<int> SocketThreads = new(
         "listen.socketThreads", "MAREKVS_SOCKET_THREADS", "auto", NumberOrAuto(1, 256),
-        "Threads that read sockets and run commands; auto: half the cores, at least one.");
+        "Threads that read sockets and run commands; auto: half the cores, and two on two or three cores.");
 
     public static readonly Setting<string> TlsCertificate = new(
         "tls.certificate", "MAREKVS_TLS_CERT_FILE", "", Text,

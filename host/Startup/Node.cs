@@ -164,6 +164,7 @@ internal sealed class Node : IAsyncDisposable
             RecordKindsFile = data.RecordKinds,
             Node = (ushort)settings.Get(SettingTable.NodeId),
             Shards = settings.Shards,
+            CheckpointWriters = settings.CheckpointWriters,
             Databases = settings.Get(SettingTable.Databases),
             MemoryMax = settings.MemoryMax,
             WriteLimit = settings.WriteLimit,

@@ -192,7 +192,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         _state = new NodeState(_data, _context, journal, _remembered, hashSeed, applyLock);
         var pace = new CheckpointPace(
             options.CheckpointInterval, options.CheckpointIntervalUnderLoad, options.CheckpointBytes,
-            options.SegmentBytes);
+            options.SegmentBytes, options.CheckpointWriters);
         _rounds = new CheckpointRounds(_data, store, journal, pace, time, _state, _waits.Memory, () => RetainedFrom);
         Backup = new KeyspaceBackup(store, journal, _rounds, locks);
         Snapshots = new PartitionSnapshots(_context, store, journal, _rounds, _exchange);

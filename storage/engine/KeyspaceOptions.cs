@@ -33,6 +33,9 @@ public sealed class KeyspaceOptions
     /// <summary>Shards; one writer each.</summary>
     public int Shards { get; init; } = 2;
 
+    /// <summary>The most threads that fill the batches of a checkpoint.</summary>
+    public int CheckpointWriters { get; init; } = 1;
+
     /// <summary>Databases that clients may select.</summary>
     public int Databases { get; init; } = 16;
 

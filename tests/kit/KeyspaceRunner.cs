@@ -174,6 +174,7 @@ public sealed class KeyspaceRunner : IAsyncDisposable
             IsArchived = _settings.IsArchived,
             ScrubRecordsPerSecond = _settings.ScrubRecordsPerSecond,
             Shards = _settings.Shards,
+            CheckpointWriters = Math.Max(1, _settings.Shards / 2),
             MemoryMax = _settings.MemoryMax,
             ResidentElementsMax = _settings.ResidentElementsMax,
             CheckpointInterval = TimeSpan.FromSeconds(1),

@@ -14,6 +14,12 @@ internal sealed class ShardLocks(Shard[] shards)
     /// <summary>How long a thread waits for a shard before it looks whether a script is in it.</summary>
     private const int PatienceMilliseconds = 1;
 
+    /// <summary>It first spins for about 50 µs, because waking it would cost the holder more than a command does.</summary>
+    private const int Attempts = 64;
+
+    private const int SpinsPerAttempt = 20;
+    private const int AttemptsPerYield = 16;
+
     /// <summary>All shards.</summary>
     public ulong All { get; } = ulong.MaxValue >> (ShardsMax - shards.Length);
 
@@ -192,9 +198,29 @@ internal sealed class ShardLocks(Shard[] shards)
     private static bool Contend(Shard shard)
     {
         shard.Queue.CountContender(1);
-        bool isEntered = shard.Lock.TryEnter(PatienceMilliseconds);
+        bool isEntered = Spin(shard.Lock) || shard.Lock.TryEnter(PatienceMilliseconds);
         shard.Queue.CountContender(-1);
         return isEntered;
+    }
+
+    private static bool Spin(Lock held)
+    {
+        for (int attempt = 0; attempt < Attempts; attempt++)
+        {
+            Thread.SpinWait(SpinsPerAttempt);
+            if (held.TryEnter())
+            {
+                return true;
+            }
+
+            if (attempt % AttemptsPerYield == 1)
+            {
+                // The holder may be waiting for this core.
+                Thread.Yield();
+            }
+        }
+
+        return false;
     }
 
     private static bool EntersAll(CommandSpec command, CommandArgs args) =>

@@ -54,7 +54,7 @@ internal sealed class CheckpointRounds(
     /// and RocksDB checks for space every five.</summary>
     private static readonly TimeSpan ResumeWithin = TimeSpan.FromSeconds(10);
 
-    private readonly Checkpointer _checkpointer = new(data, journal, store, state);
+    private readonly Checkpointer _checkpointer = new(data, journal, store, state, pace.Writers);
     private readonly SemaphoreSlim _gate = new(1, 1);
     private readonly CancellationTokenSource _giveUp = new();
     private readonly TaskCompletionSource _storeFailed = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -389,4 +389,5 @@ internal sealed class CheckpointRounds(
 /// <param name="IntervalUnderLoad">The same while much is written, if it is longer.</param>
 /// <param name="Bytes">Whenever this much journal was written since the last.</param>
 /// <param name="SegmentBytes">Bytes of a segment of the journal.</param>
-internal sealed record CheckpointPace(TimeSpan Interval, TimeSpan IntervalUnderLoad, long Bytes, int SegmentBytes);
+/// <param name="Writers">See <see cref="KeyspaceOptions.CheckpointWriters"/>.</param>
+internal sealed record CheckpointPace(TimeSpan Interval, TimeSpan IntervalUnderLoad, long Bytes, int SegmentBytes, int Writers);

@@ -10,7 +10,7 @@ namespace Marekvs.Storage.Engine;
 /// </summary>
 /// <remarks>A large checkpoint has several <see cref="PartitionWriter"/>s, each for a range of partitions. They fill and sort the
 /// parts of a batch in parallel, and the store commits the parts together. The rows of the whole node go into the last part.</remarks>
-internal sealed class Checkpointer(KeyspaceData data, JournalLog journal, IStore store, NodeState node)
+internal sealed class Checkpointer(KeyspaceData data, JournalLog journal, IStore store, NodeState node, int writersMax)
 {
     /// <summary>A batch takes at most one in so many bytes of the bound of memory, unless that is very little.</summary>
     private const int BatchShare = 8;
@@ -27,9 +27,8 @@ internal sealed class Checkpointer(KeyspaceData data, JournalLog journal, IStore
     /// <summary>The memory of a small row with that overhead.</summary>
     private const int SmallRowBytes = 2 * RowOverheadBytes;
 
-    /// <summary>A shard stands for a core, and half of the cores are left to commands.</summary>
     private readonly PartitionWriter[] _allWriters =
-        [.. Enumerable.Range(0, Math.Max(1, data.Shards.Length / 2)).Select(_ => new PartitionWriter(data, store, node))];
+        [.. Enumerable.Range(0, writersMax).Select(_ => new PartitionWriter(data, store, node))];
 
     private readonly RecordWriter _value = new();
     private PartitionWriter[] _writers = [];
