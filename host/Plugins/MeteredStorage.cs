@@ -35,6 +35,19 @@ internal sealed class MeteredStore(IStore inner, StoreObservers meters) : IStore
 
     public byte[]? Get(ReadOnlySpan<byte> key) => Measure(StoreOperation.Get, key, static (store, k) => store.Get(k));
 
+    /// <remarks>An attempt that fails is not counted: the read is repeated.</remarks>
+    public bool TryGetAtOnce(ReadOnlySpan<byte> key, out byte[]? value)
+    {
+        long started = meters.Start();
+        bool isRead = inner.TryGetAtOnce(key, out value);
+        if (isRead)
+        {
+            meters.Finish(StoreOperation.Get, started);
+        }
+
+        return isRead;
+    }
+
     public byte[]?[] MultiGet(IReadOnlyList<byte[]> keys) =>
         Measure(StoreOperation.Get, keys, static (store, k) => store.MultiGet(k));
 

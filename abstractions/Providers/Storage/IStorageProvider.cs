@@ -56,6 +56,17 @@ public interface IStore : IDisposable
     /// <exception cref="StorageException">The store failed.</exception>
     byte[]? Get(ReadOnlySpan<byte> key);
 
+    /// <summary>Reads one value if that needs no wait for the disk. It need not see a commit that has not returned yet.</summary>
+    /// <param name="key">The key.</param>
+    /// <param name="value">The value, or null.</param>
+    /// <returns>False if the caller has to use <see cref="Get"/>.</returns>
+    /// <exception cref="StorageException">The store failed.</exception>
+    bool TryGetAtOnce(ReadOnlySpan<byte> key, out byte[]? value)
+    {
+        value = null;
+        return false;
+    }
+
     /// <summary>Reads several values, which a store may do faster than one by one. They need not come from one snapshot.</summary>
     /// <param name="keys">The keys, in any order.</param>
     /// <returns>The value of each key, or null.</returns>
@@ -168,7 +179,12 @@ public readonly struct StoreMemory(long cacheBytes, long writeBufferBytes)
 /// <param name="Path">A directory that belongs to the store alone; exists.</param>
 /// <param name="Settings">Every setting the provider declared, with its value or default.</param>
 /// <param name="Logger">Where the provider reports.</param>
-public sealed record StorageContext(string Path, ProviderSettings Settings, ILogger Logger);
+public sealed record StorageContext(string Path, ProviderSettings Settings, ILogger Logger)
+{
+    /// <summary>The first byte, below 0xFF, of the keys that are mostly read one at a time, and differ within their first 16 bytes. A store
+    /// may keep those rows in another way, so it is the same at each opening.</summary>
+    public byte? LookupTable { get; init; }
+}
 
 /// <summary>A store failed: the command that needed it gets an error, the node goes on.</summary>
 /// <param name="message">What failed and what to do.</param>

@@ -72,6 +72,9 @@ public sealed class WriteBatch
     // The batches that it was joined from; it has no rows of its own then.
     private WriteBatch[]? _parts;
 
+    // Whether it has the blocks of other batches.
+    private bool _isView;
+
     /// <summary>Whether nothing was added since <see cref="Sort"/>. A batch of several <see cref="Parts"/> is never sorted as a whole.</summary>
     public bool IsSorted => _order is not null;
 
@@ -147,9 +150,36 @@ public sealed class WriteBatch
         (_order, _ordered) = (order, _ranges.Count + count);
     }
 
+    /// <summary>Shows a sorted batch with other rows in one table, without copying any. Its range deletes stay.</summary>
+    /// <param name="table">The first byte of the keys whose puts and deletes are left out.</param>
+    /// <param name="instead">Puts and deletes in that table, or null. It is sorted by this.</param>
+    /// <returns>A sorted batch without a watermark. It cannot be added to, and the two batches must not change while it is in use.</returns>
+    public WriteBatch Replace(byte table, WriteBatch? instead)
+    {
+        Invariant.That(IsSorted, "only a sorted batch has its tables apart");
+        instead?.Sort();
+        var view = new WriteBatch { _isView = true };
+        IEnumerable<long> share(WriteBatch batch, Range rows, long firstBlock) => new ArraySegment<long>(batch._order!)[rows].Select(place => place + (firstBlock << 32));
+        view._blocks.AddRange([.. _blocks, .. instead?._blocks ?? []]);
+        view._order =
+        [
+            .. share(this, ..FirstRowFrom(table), firstBlock: 1),
+            .. instead is null ? [] : share(instead, ..instead._ordered, 1 + _blocks.Count),
+            .. share(this, FirstRowFrom(table + 1).._ordered, firstBlock: 1),
+        ];
+        view.Count = view._ordered = view._order.Length;
+        foreach (BatchRow row in view)
+        {
+            view.ByteCount += row.Key.Length + row.Value.Length;
+        }
+
+        return view;
+    }
+
     /// <summary>Empties the batch, and gives back what it needed beyond its first block.</summary>
     public void Clear()
     {
+        Invariant.That(!_isView, "a view does not own its blocks");
         foreach (Block block in CollectionsMarshal.AsSpan(_blocks)[1..])
         {
             if (block.Bytes.Length == BlockBytes)
@@ -203,11 +233,24 @@ public sealed class WriteBatch
         return block < _blocks.Count;
     }
 
+    /// <summary>The number of the first put or delete of a sorted batch whose key begins with at least some byte.</summary>
+    private int FirstRowFrom(int table)
+    {
+        (int low, int high) = (_ranges.Count, _ordered);
+        while (low < high)
+        {
+            int middle = (low + high) >>> 1;
+            (low, high) = RowAt(_order![middle]).Key is [byte first, ..] && first >= table ? (low, middle) : (middle + 1, high);
+        }
+
+        return low;
+    }
+
     private void ThrowIfJoined()
     {
-        if (_parts is not null)
+        if (_parts is not null || _isView)
         {
-            throw new InvalidOperationException("A joined batch cannot be changed.");
+            throw new InvalidOperationException("A batch that shows the rows of others cannot be changed.");
         }
     }
 

@@ -76,6 +76,11 @@ internal sealed class CallRunner(
             try
             {
                 call.Names.Hint(key);
+                if (shard.HasColdKeys)
+                {
+                    LoadAtOnce(call, shard, session, key.Name);
+                }
+
                 return Run(ref work, call, 1UL << shard.Index, session, writer, ticket);
             }
             finally
@@ -98,6 +103,10 @@ internal sealed class CallRunner(
         ahead.Fetch();
         return Enter(ref work, mask, session, writer, ticket);
     }
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private void LoadAtOnce(EngineCall call, Shard shard, ISession session, scoped ReadOnlySpan<byte> name) =>
+        reader.LoadAtOnce(shard, call.Names.Identify(data.Databases.Spaces[session.Database], name));
 
     private static void ThrowFailure(CallTicket ticket)
     {

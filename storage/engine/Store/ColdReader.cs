@@ -147,6 +147,24 @@ internal sealed class ColdReader : IDisposable, IAsyncDisposable
     /// <exception cref="StorageException">The store failed.</exception>
     public void Prefetch(ReadOnlySpan<ColdKey> keys) => _prefetcher.Load(keys, mayEvict: true);
 
+    /// <summary>Loads the key of a command that is about to run, if it is cold and needs no wait for the disk. Its shard is locked.</summary>
+    public void LoadAtOnce(Shard shard, scoped in KeyIdentity key)
+    {
+        if (shard.Has(key.Hash, key.Name) || !shard.MayHaveCold(key.Hash, key.Name) || !_data.Unswept.IsEmpty)
+        {
+            return;
+        }
+
+        try
+        {
+            _prefetcher.LoadAtOnce(shard, new ColdKey(key.Hash, key.Partition, key.Name.ToArray()));
+        }
+        catch (Exception e) when (IsFailure(e))
+        {
+            // The command misses the key, and that read reports the failure.
+        }
+    }
+
     /// <summary>Writes the next part of a stream.</summary>
     /// <returns>False when that was the last.</returns>
     public Task<bool> ReadPart(ReplyStream stream, RespWriter writer)

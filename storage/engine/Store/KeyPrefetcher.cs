@@ -30,11 +30,29 @@ internal sealed class KeyPrefetcher(KeyspaceData data, IStore store, KeyReader r
         long bytes = 0;
         for (int i = 0; i < rows.Length && bytes < data.Memory.BytesMax / MemoryShare; i++)
         {
-            KeyEntry? view = mayEvict ? reader.View(cold[i].Key, rows[i]) : null;
-            KeyEntry entry = view ?? reader.Decode(data.Memory.ForCommand(cold[i].Key), rows[i]);
-            bytes += view is null ? entry.Cost : rows[i]!.Length;
-            Admit(entry, isView: view is not null, cold[i].Version, mayEvict);
+            bytes += Admit(cold[i].Key, rows[i], cold[i].Version, mayEvict);
         }
+    }
+
+    /// <summary>Loads a cold key under its shard's lock, if the store has all of it at hand. The caller holds no entry that is not pinned.</summary>
+    /// <exception cref="StorageException">The store failed.</exception>
+    public void LoadAtOnce(Shard shard, in ColdKey key)
+    {
+        if (store.TryGetAtOnce(KeyReader.RowKey(key), out byte[]? row) &&
+            (row is null || HeadRow.Read(row) is { ObjectId: 0, HasLargeValue: false, PagedValues.IsEmpty: true }))
+        {
+            Admit(key, row, shard.StoreVersion, mayEvict: true);
+        }
+    }
+
+    /// <returns>About the memory that the key takes.</returns>
+    private long Admit(in ColdKey key, byte[]? row, long version, bool mayEvict)
+    {
+        KeyEntry? view = mayEvict ? reader.View(key, row) : null;
+        KeyEntry entry = view ?? reader.Decode(data.Memory.ForCommand(key), row);
+        long bytes = view is null ? entry.Cost : row!.Length;
+        Admit(entry, isView: view is not null, version, mayEvict);
+        return bytes;
     }
 
     /// <summary>The shard's <see cref="Shard.StoreVersion"/> if only the store can have the key. Does not wait for a script.</summary>
