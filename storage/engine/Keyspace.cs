@@ -17,6 +17,9 @@ namespace Marekvs.Storage.Engine;
 /// </summary>
 public sealed class Keyspace : IReplica, IAsyncDisposable
 {
+    /// <summary>See <see cref="StorageContext.LookupTable"/>.</summary>
+    public const byte LookupTable = StorageKeys.Heads;
+
     private readonly KeyspaceOptions _options;
     private readonly IStore _store;
     private readonly TimeProvider _time;

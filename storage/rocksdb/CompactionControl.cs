@@ -65,7 +65,7 @@ internal sealed class CompactionControl : IDisposable
     public long NeededBytes => Math.Max(0, CompactionSize.Largest(_db) - (Measure(UnfinishedBytes) ?? 0));
 
     /// <summary>Unlimited if the file system does not tell.</summary>
-    private long FreeBytes => Measure(() => new DriveInfo(_path).AvailableFreeSpace) ?? long.MaxValue;
+    public static long FreeBytesOf(string path) => Measure(() => new DriveInfo(path).AvailableFreeSpace) ?? long.MaxValue;
 
     /// <summary>Keeps automatic compactions from starting until <see cref="Resume"/>.</summary>
     /// <returns>False if RocksDB reports an error.</returns>
@@ -90,7 +90,7 @@ internal sealed class CompactionControl : IDisposable
     /// <remarks>Level 0 is compacted as a whole, with the level below, so those two have to be kept small instead. So do files.</remarks>
     public void FitToDisk() => Change(() =>
     {
-        long free = FreeBytes;
+        long free = FreeBytesOf(_path);
         _spaceAtFailure = free > _spaceAtFailure + StepBytesMin ? null : _spaceAtFailure;
 
         // Rounded, because setting an option writes a file.

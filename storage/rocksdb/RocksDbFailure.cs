@@ -5,6 +5,8 @@ namespace Marekvs.Storage.RocksDb;
 /// <summary>Turns the library's status texts into words that say what to do.</summary>
 internal static class RocksDbFailure
 {
+    public const string DamageAdvice = "Files are damaged or missing; restore the directory from a backup or from another node.";
+
     private const string DiskFull = "No space left";
     private const string Stall = "Write stall";
 
@@ -47,7 +49,7 @@ internal static class RocksDbFailure
 
         if (Has(text, "Corruption") || Has(text, "No such file") || Has(text, "checksum"))
         {
-            return "Files are damaged or missing; restore the directory from a backup or from another node.";
+            return DamageAdvice;
         }
 
         return "Check the disk and the directory's permissions.";

@@ -2,12 +2,14 @@ using Marekvs.Abstractions;
 using Marekvs.Abstractions.Modules;
 using Marekvs.Abstractions.Storage;
 using Marekvs.Storage.RocksDb;
+using Marekvs.Storage.RocksDb.Runs;
+using Microsoft.Extensions.Logging;
 
 [assembly: MarekvsPlugin(typeof(RocksDbProvider))]
 
 namespace Marekvs.Storage.RocksDb;
 
-/// <summary>The default store: a log-structured merge tree outside the managed heap.</summary>
+/// <summary>The default store: sorted runs for the rows that are looked up, and RocksDB for all others.</summary>
 public sealed class RocksDbProvider : IStorageProvider
 {
     public string Name => "rocksdb";
@@ -20,7 +22,7 @@ public sealed class RocksDbProvider : IStorageProvider
         NativeMemory.Tune();
         try
         {
-            return new RocksDbStore(context);
+            return WithRuns(new RocksDbStore(context), context);
         }
         catch (DllNotFoundException e)
         {
@@ -29,6 +31,37 @@ public sealed class RocksDbProvider : IStorageProvider
                 $"the library of rocksdb does not run on this system ({reason}); on Linux it needs x64 or arm64 with glibc " +
                 "2.34 or musl. Choose the storage provider litedb instead, which needs no library",
                 e);
+        }
+    }
+
+    /// <summary>A store that has runs keeps them. Any other gets them if they are wanted, and the disk has room for the migration.</summary>
+    private static IStore WithRuns(RocksDbStore store, StorageContext context)
+    {
+        try
+        {
+            if (context.LookupTable is not { } table)
+            {
+                return store;
+            }
+
+            (var files, RunSettings settings) = (new RunDirectory(context.Path), RocksDbSettings.OfRuns(context.Settings, Environment.ProcessorCount));
+            bool isWanted = RocksDbSettings.WantsRuns(context.Settings);
+            if (RunStore.IsInUse(store, table) || (isWanted && RunMigration.HasRoom(store, files, settings)))
+            {
+                return new RunStore(store, files, table, settings, context.Logger);
+            }
+
+            if (isWanted)
+            {
+                context.Logger.LogWarning("The disk of {Path} is too full to move the keys into runs; the next start tries again", context.Path);
+            }
+
+            return store;
+        }
+        catch
+        {
+            store.Dispose();
+            throw;
         }
     }
 }

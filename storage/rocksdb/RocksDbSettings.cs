@@ -1,5 +1,6 @@
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Storage;
+using Marekvs.Storage.RocksDb.Runs;
 
 namespace Marekvs.Storage.RocksDb;
 
@@ -68,9 +69,18 @@ internal static class RocksDbSettings
         {
             Form = SizeOrAuto,
         },
-        new("compression", SettingKind.Text, "lz4", "How blocks on disk are compressed: none, lz4 or zstd."),
+        new("compression", SettingKind.Text, "lz4", "How blocks on disk are compressed: none, lz4 or zstd. Sorted runs use lz4 for zstd too."),
+        new("keyRuns", SettingKind.Boolean, "true", "Move keys from RocksDB into sorted runs at startup, which are faster to read and write. A directory that has runs keeps them."),
         new("compactionThreads", SettingKind.Number, "0", "Background compaction threads; 0: one for every four cores, with memory from the block cache."),
     ];
+
+    public static bool WantsRuns(ProviderSettings settings) => settings.Boolean("keyRuns");
+
+    /// <summary>Runs have as many threads for full merges as RocksDB has for compaction, and one more for short ones.</summary>
+    public static RunSettings OfRuns(ProviderSettings settings, int cores) => new(
+        1 + (CompactionThreads(settings) ?? Math.Clamp(cores / CoresPerCompactionThread, 1, CompactionThreadsMax)),
+        Compresses: !settings.Text("compression").Equals("none", StringComparison.OrdinalIgnoreCase),
+        new MergePolicy());
 
     /// <summary>The value of a size setting, or null for <c>auto</c>.</summary>
     public static long? Size(ProviderSettings settings, string name) => settings.Text(name) == Auto ? null : settings.Bytes(name);
