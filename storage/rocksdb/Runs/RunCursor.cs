@@ -9,8 +9,10 @@ namespace Marekvs.Storage.RocksDb.Runs;
 /// <param name="reverse">From the greatest key down.</param>
 internal sealed class RunCursor(Run run, KeyInterval bounds, KeyInterval[] hidden, bool reverse)
 {
-    /// <summary>Each read of a forward walk is twice as long as the last, up to this.</summary>
-    private const int ReadBytesMax = 64 * 1024;
+    /// <summary>Each read of a forward walk is twice as long as the last, up to this. The buffer stays off the large object heap.</summary>
+    private const int ReadBytesMax = 32 * 1024;
+
+    private const int ReadsAhead = 8;
 
     private readonly UInt128 _endPrefix = KeyPrefix.Of(reverse ? bounds.From : bounds.To);
     private readonly RecordWriter _indexFrame = new(capacity: 0);
@@ -148,7 +150,7 @@ internal sealed class RunCursor(Run run, KeyInterval bounds, KeyInterval[] hidde
             run.File.Read(_frames.Reserve(count), _framesAt = offset);
             if (count == ReadBytesMax)
             {
-                run.File.Prefetch(offset + count, 4 * ReadBytesMax);
+                run.File.Prefetch(offset + count, ReadsAhead * ReadBytesMax);
             }
         }
 

@@ -115,19 +115,12 @@ internal sealed class RunStore : IStore
 
     public void Flush() => _table.Flush();
 
-    public void Reclaim()
-    {
-        DeleteObsolete();
-        WriteOthers(_others.Reclaim);
-        _compactor.Reclaim(FullDiskShare, FullDiskShare, isUrgent: true);
-    }
+    public void Reclaim() => Reclaim(_others.Reclaim, FullDiskShare, FullDiskShare, isUrgent: true);
 
     public void ReclaimDeleted()
     {
-        DeleteObsolete();
-        WriteOthers(_others.ReclaimDeleted);
-        _compactor.Reclaim(GarbageShare, _isIdle ? IdleReplacedShare : 0, isUrgent: false);
-        _isIdle = true;
+        (bool wasIdle, _isIdle) = (_isIdle, true);
+        Reclaim(_others.ReclaimDeleted, GarbageShare, wasIdle ? IdleReplacedShare : 0, isUrgent: false);
     }
 
     /// <remarks>The indexes are on the managed heap, and may take half as much as the other store's cache.</remarks>
@@ -298,6 +291,20 @@ internal sealed class RunStore : IStore
         lock (_table.Changing)
         {
             write();
+        }
+    }
+
+    private void Reclaim(Action reclaimOthers, int garbageShare, int replacedShare, bool isUrgent)
+    {
+        try
+        {
+            DeleteObsolete();
+        }
+        finally
+        {
+            // That needs room for a flush, which these may make.
+            WriteOthers(reclaimOthers);
+            _compactor.Reclaim(garbageShare, replacedShare, isUrgent);
         }
     }
 

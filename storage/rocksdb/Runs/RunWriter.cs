@@ -18,7 +18,7 @@ internal sealed class RunWriter(RunTable table, bool hasFilters, bool compresses
 
     private readonly long _id = table.TakeId();
     private readonly RecordWriter _block = new(BlockBytes);
-    private readonly RecordWriter _output = new(BlockBytes, kept: 4 * WriteBytes);
+    private readonly RecordWriter _output = new(WriteBytes + (4 * BlockBytes), kept: 4 * WriteBytes);
     private readonly List<(UInt128 First, int End)> _blocks = [];
     private readonly List<ulong> _hashes = [];
     private readonly List<Section> _sections = [];

@@ -149,7 +149,7 @@ public sealed class RunFaultTests
         Assert.IsLessThan(MergePolicy.RunsMax, _disk.List().Length, "newer runs are still merged");
 
         var delete = new WriteBatch();
-        delete.DeleteRange(key[..4], [.. key[..3], (byte)(key[3] + 1)]);
+        delete.DeleteRange(key.AsSpan(..4), [.. key[..3], (byte)(key[3] + 1)]);
         store.Commit(delete);
         store.Reclaim();
         Assert.IsNull(store.Get(key));
