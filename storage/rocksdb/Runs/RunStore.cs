@@ -20,6 +20,7 @@ internal sealed class RunStore : IStore
     private readonly IStore _others;
     private readonly RunTable _table;
     private readonly Compactor _compactor;
+    private readonly RunSettings _settings;
     private readonly ILogger _logger;
     private readonly byte _tableByte;
     private bool _isIdle;
@@ -29,7 +30,7 @@ internal sealed class RunStore : IStore
     /// <exception cref="StorageException">The runs cannot be opened; the other store has been disposed.</exception>
     public RunStore(IStore others, IRunFiles files, byte table, RunSettings settings, ILogger logger)
     {
-        (_others, _tableByte, _logger) = (others, table, logger);
+        (_others, _tableByte, _settings, _logger) = (others, table, settings, logger);
         try
         {
             _table = new RunTable(others, files, table, logger);
@@ -231,12 +232,10 @@ internal sealed class RunStore : IStore
     /// <summary>Writes a run for each part that concerns the table, in parallel.</summary>
     private Run[] WriteRuns(IReadOnlyList<WriteBatch> parts)
     {
-        if (parts is [WriteBatch only])
-        {
-            return WriteRun(only) is { } run ? [run] : [];
-        }
-
-        Task<Run?>[] writes = [.. parts.Select(part => Task.Run(() => WriteRun(part)))];
+        Task<Run?>[] writes = [.. parts.Select(part => new Task<Run?>(() => WriteRun(part)))];
+        int elsewhere = _settings.Threads == 0 ? 0 : writes.Length - 1;
+        Array.ForEach(writes[..elsewhere], static write => write.Start(TaskScheduler.Default));
+        Array.ForEach(writes[elsewhere..], static write => write.RunSynchronously(TaskScheduler.Default));
         try
         {
             return [.. Task.WhenAll(writes).GetAwaiter().GetResult().OfType<Run>()];

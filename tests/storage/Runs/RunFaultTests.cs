@@ -23,14 +23,10 @@ public sealed class RunFaultTests
         int cuts = 0;
         _disk.Changed = () =>
         {
-            // The parts of a batch are written in parallel.
-            lock (model)
-            {
-                using RunStore restarted = _disk.CutPower(losses).OpenStore();
-                Assert.IsGreaterThanOrEqualTo(store.DurableWatermark, restarted.Watermark);
-                model.AssertHolds(restarted, losses);
-                cuts++;
-            }
+            using RunStore restarted = _disk.CutPower(losses).OpenStore();
+            Assert.IsGreaterThanOrEqualTo(store.DurableWatermark, restarted.Watermark);
+            model.AssertHolds(restarted, losses);
+            cuts++;
         };
         for (int i = 0; i < 60; i++)
         {
