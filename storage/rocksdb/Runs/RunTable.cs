@@ -84,7 +84,7 @@ internal sealed class RunTable : IDisposable
         _isManifestBehind = false;
     });
 
-    /// <summary>Replaces runs by others with the same rows. The next manifest tells of it.</summary>
+    /// <summary>Replaces runs by others with the same rows. The change is saved with the next manifest.</summary>
     /// <inheritdoc cref="Commit"/>
     public void Replace(Run[] added, Func<RunRange, IEnumerable<RunRange>> change) => Change(added, change, _ => _isManifestBehind = true);
 
