@@ -186,8 +186,7 @@ internal sealed class NodeBlueprint : IAsyncDisposable
     /// <summary>Opens a store of the chosen provider in a directory.</summary>
     public IStore OpenStore(string directory)
     {
-        IStore store = Plugins.Storage!.Open(
-            new StorageContext(directory, StorageSettings!, Logs.CreateLogger("storage")) { LookupTable = Keyspace.LookupTable });
+        IStore store = Keyspace.OpenStore(Plugins.Storage!, new StorageContext(directory, StorageSettings!, Logs.CreateLogger("storage")));
         store.Resize(Memory.Budget.StoreOffer);
         return store;
     }

@@ -17,9 +17,6 @@ namespace Marekvs.Storage.Engine;
 /// </summary>
 public sealed class Keyspace : IReplica, IAsyncDisposable
 {
-    /// <summary>See <see cref="StorageContext.LookupTable"/>.</summary>
-    public const byte LookupTable = StorageKeys.Heads;
-
     private readonly KeyspaceOptions _options;
     private readonly IStore _store;
     private readonly TimeProvider _time;
@@ -492,6 +489,18 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
 
     /// <summary>What records hold that no reader sees.</summary>
     internal Tombstones Tombstones => _tombstones;
+
+    /// <summary>Opens a store for the rows of a keyspace.</summary>
+    /// <param name="provider">Its provider.</param>
+    /// <param name="context">Where, and with what settings.</param>
+    /// <exception cref="StorageException">It cannot be opened.</exception>
+    /// <exception cref="JournalException">It is of a later version.</exception>
+    public static IStore OpenStore(IStorageProvider provider, StorageContext context)
+    {
+        ArgumentNullException.ThrowIfNull(provider);
+        ArgumentNullException.ThrowIfNull(context);
+        return provider.Open(context with { LookupTable = StorageKeys.Heads, BeforeConversion = CheckpointState.RaiseVersion });
+    }
 
     /// <summary>Opens the journal and the store and replays what the store lacks.</summary>
     /// <param name="options">Settings.</param>

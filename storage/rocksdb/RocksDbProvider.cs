@@ -48,6 +48,7 @@ public sealed class RocksDbProvider : IStorageProvider
             bool isWanted = RocksDbSettings.WantsRuns(context.Settings);
             if (RunStore.IsInUse(store, table) || (isWanted && RunMigration.HasRoom(store, files, settings)))
             {
+                context.BeforeConversion?.Invoke(store);
                 return new RunStore(store, files, table, settings, context.Logger);
             }
 

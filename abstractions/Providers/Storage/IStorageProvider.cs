@@ -184,6 +184,10 @@ public sealed record StorageContext(string Path, ProviderSettings Settings, ILog
     /// <summary>The first byte, below 0xFF, of the keys that are mostly read one at a time, and differ within their first 16 bytes. A store
     /// may keep those rows in another way, so it is the same at each opening.</summary>
     public byte? LookupTable { get; init; }
+
+    /// <summary>Called with the store as it was, before the provider moves rows to where its earlier versions would not find them.
+    /// What it commits survives a crash if any of that move does.</summary>
+    public Action<IStore>? BeforeConversion { get; init; }
 }
 
 /// <summary>A store failed: the command that needed it gets an error, the node goes on.</summary>

@@ -72,6 +72,19 @@ internal sealed record CheckpointState(
         }
     }
 
+    /// <summary>Makes the program of format 3 refuse a store. <see cref="IsLegacy"/> is kept: the migration needs it.</summary>
+    /// <exception cref="StorageException">The store failed.</exception>
+    public static void RaiseVersion(IStore store)
+    {
+        if (store.Get(StorageKeys.State) is { } bytes && Read(bytes) is { IsOutdated: true, IsLegacy: false } state)
+        {
+            (var row, var batch) = (new RecordWriter(), new WriteBatch());
+            state.Write(row);
+            batch.Put(StorageKeys.State, row.Written);
+            store.Commit(batch);
+        }
+    }
+
     /// <summary>Refuses a store and a journal that are not of one data directory, or of which a part is missing.</summary>
     /// <exception cref="JournalException">What does not agree, and what to do.</exception>
     public static void CheckBelongsTogether(CheckpointState? state, IStore store, JournalLog journal, string directory)
