@@ -55,6 +55,12 @@ internal sealed class MeteredStore(IStore inner, StoreObservers meters) : IStore
 
     public IStoreScan ScanOnce(ReadOnlySpan<byte> from, ReadOnlySpan<byte> to) => Open(from, to, reverse: false, isOnce: true);
 
+    public IStoreScan? TryScanAtOnce(ReadOnlySpan<byte> from, ReadOnlySpan<byte> to, bool reverse)
+    {
+        long started = meters.Start();
+        return inner.TryScanAtOnce(from, to, reverse) is { } scan ? new MeteredScan(scan, meters, started) : null;
+    }
+
     public void Commit(WriteBatch batch) => Write(batch, inner.Commit);
 
     public void Load(WriteBatch batch) => Write(batch, inner.Load);
@@ -125,6 +131,8 @@ internal sealed class MeteredStore(IStore inner, StoreObservers meters) : IStore
         public ReadOnlySpan<byte> Value => inner.Value;
 
         public long Skipped => inner.Skipped;
+
+        public bool HasStalled => inner.HasStalled;
 
         public bool MoveNext()
         {

@@ -499,7 +499,8 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
     {
         ArgumentNullException.ThrowIfNull(provider);
         ArgumentNullException.ThrowIfNull(context);
-        return provider.Open(context with { LookupTable = StorageKeys.Heads, BeforeConversion = CheckpointState.RaiseVersion });
+        var tables = new LookupTables(StorageKeys.Heads, StorageKeys.Elements, StorageKeys.PrefixBytes);
+        return provider.Open(context with { LookupTables = tables, BeforeConversion = CheckpointState.RaiseVersion });
     }
 
     /// <summary>Opens the journal and the store and replays what the store lacks.</summary>

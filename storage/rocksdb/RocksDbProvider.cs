@@ -39,17 +39,17 @@ public sealed class RocksDbProvider : IStorageProvider
     {
         try
         {
-            if (context.LookupTable is not { } table)
+            if (context.LookupTables is not { } tables)
             {
                 return store;
             }
 
             (var files, RunSettings settings) = (new RunDirectory(context.Path), RocksDbSettings.OfRuns(context.Settings, Environment.ProcessorCount));
             bool isWanted = RocksDbSettings.WantsRuns(context.Settings);
-            if (RunStore.IsInUse(store, table) || (isWanted && RunMigration.HasRoom(store, files, settings)))
+            if (RunStore.IsInUse(store, tables) || (isWanted && RunMigration.HasRoom(store, files, settings)))
             {
                 context.BeforeConversion?.Invoke(store);
-                return new RunStore(store, files, table, settings, context.Logger);
+                return new RunStore(store, files, tables, settings, context.Logger);
             }
 
             if (isWanted)

@@ -88,6 +88,9 @@ public sealed class SortedStore : IStore
     /// <summary>What reading throws.</summary>
     public Exception? ReadFailure { get; set; }
 
+    /// <summary>Whether the next row can be read without a wait; by default none can.</summary>
+    public Func<bool>? IsAtHand { get; set; }
+
     /// <summary>Called before a row is read by its key.</summary>
     public Action? BeforeGet { get; set; }
 
@@ -146,14 +149,18 @@ public sealed class SortedStore : IStore
     }
 
     /// <inheritdoc/>
-    public IStoreScan Scan(ReadOnlySpan<byte> from, ReadOnlySpan<byte> to, bool reverse = false)
+    public bool TryGetAtOnce(ReadOnlySpan<byte> key, out byte[]? value)
     {
-        ImmutableSortedSet<Row> rows = Volatile.Read(ref _rows);
-        int first = IndexIn(rows, from);
-        int end = to.IsEmpty ? rows.Count : Math.Max(first, IndexIn(rows, to));
-        AfterScanOpened?.Invoke();
-        return new RowScan(this, rows, first, end, reverse);
+        bool isAtHand = IsAtHand?.Invoke() == true;
+        value = isAtHand ? Get(key) : null;
+        return isAtHand;
     }
+
+    /// <inheritdoc/>
+    public IStoreScan Scan(ReadOnlySpan<byte> from, ReadOnlySpan<byte> to, bool reverse = false) => Open(from, to, reverse, isAtHand: null);
+
+    /// <inheritdoc/>
+    public IStoreScan? TryScanAtOnce(ReadOnlySpan<byte> from, ReadOnlySpan<byte> to, bool reverse) => IsAtHand is null ? null : Open(from, to, reverse, IsAtHand);
 
     /// <inheritdoc/>
     public void Commit(WriteBatch batch)
@@ -252,10 +259,19 @@ public sealed class SortedStore : IStore
         }
     }
 
+    private RowScan Open(ReadOnlySpan<byte> from, ReadOnlySpan<byte> to, bool reverse, Func<bool>? isAtHand)
+    {
+        ImmutableSortedSet<Row> rows = Volatile.Read(ref _rows);
+        int first = IndexIn(rows, from);
+        int end = to.IsEmpty ? rows.Count : Math.Max(first, IndexIn(rows, to));
+        AfterScanOpened?.Invoke();
+        return new RowScan(this, rows, first, end, reverse, isAtHand);
+    }
+
     private readonly record struct Row(byte[] Key, byte[] Value);
 
     /// <summary>Sees the rows there were when it was opened.</summary>
-    private sealed class RowScan(SortedStore store, ImmutableSortedSet<Row> rows, int first, int end, bool reverse) : IStoreScan
+    private sealed class RowScan(SortedStore store, ImmutableSortedSet<Row> rows, int first, int end, bool reverse, Func<bool>? isAtHand) : IStoreScan
     {
         private int _next = reverse ? end - 1 : first;
         private Row _row;
@@ -264,9 +280,12 @@ public sealed class SortedStore : IStore
 
         public ReadOnlySpan<byte> Value => _row.Value;
 
+        public bool HasStalled { get; private set; }
+
         public bool MoveNext()
         {
-            if (_next < first || _next >= end)
+            HasStalled |= isAtHand?.Invoke() == false;
+            if (HasStalled || _next < first || _next >= end)
             {
                 return false;
             }

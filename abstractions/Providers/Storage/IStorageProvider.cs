@@ -85,6 +85,14 @@ public interface IStore : IDisposable
     /// <inheritdoc cref="Scan"/>
     IStoreScan ScanOnce(ReadOnlySpan<byte> from, ReadOnlySpan<byte> to) => Scan(from, to);
 
+    /// <summary>Opens a short scan that ends where it would wait for the disk; see <see cref="IStoreScan.HasStalled"/>. It need not see a commit
+    /// that has not returned yet.</summary>
+    /// <param name="from">Inclusive lower bound.</param>
+    /// <param name="to">Exclusive upper bound.</param>
+    /// <param name="reverse">From the greatest key down.</param>
+    /// <returns>Null if the caller has to use <see cref="Scan"/>.</returns>
+    IStoreScan? TryScanAtOnce(ReadOnlySpan<byte> from, ReadOnlySpan<byte> to, bool reverse) => null;
+
     /// <summary>Applies a batch whole or not at all, in its order, with its watermark.</summary>
     /// <param name="batch">The batch; not kept.</param>
     /// <exception cref="StorageException">The store failed; nothing was applied.</exception>
@@ -145,6 +153,9 @@ public interface IStoreScan : IDisposable
     /// across a step on one thread is meaningful.</summary>
     long Skipped => 0;
 
+    /// <summary>Whether a scan from <see cref="IStore.TryScanAtOnce"/> has ended before its last row.</summary>
+    bool HasStalled => false;
+
     /// <summary>Goes to the next row.</summary>
     /// <returns>False when there is none.</returns>
     /// <exception cref="StorageException">The store failed.</exception>
@@ -181,13 +192,28 @@ public readonly struct StoreMemory(long cacheBytes, long writeBufferBytes)
 /// <param name="Logger">Where the provider reports.</param>
 public sealed record StorageContext(string Path, ProviderSettings Settings, ILogger Logger)
 {
-    /// <summary>The first byte, below 0xFF, of the keys that are mostly read one at a time, and differ within their first 16 bytes. A store
-    /// may keep those rows in another way, so it is the same at each opening.</summary>
-    public byte? LookupTable { get; init; }
+    /// <summary>The rows that most commands read. A store may keep them in another way, so this is the same at each opening.</summary>
+    public LookupTables? LookupTables { get; init; }
 
     /// <summary>Called with the store as it was, before the provider moves rows to where its earlier versions would not find them.
     /// What it commits survives a crash if any of that move does.</summary>
     public Action<IStore>? BeforeConversion { get; init; }
+}
+
+/// <summary>The keys with certain first bytes, which are mostly read one at a time or in short scans.</summary>
+/// <param name="first">The least first byte.</param>
+/// <param name="last">The greatest, below 0xFF.</param>
+/// <param name="groupBytes">Scans of the last table mostly stay in a <em>group</em>: the keys that have so many first bytes in common.</param>
+public readonly struct LookupTables(byte first, byte last, int groupBytes)
+{
+    /// <summary>The least first byte.</summary>
+    public byte First => first;
+
+    /// <summary>The greatest first byte.</summary>
+    public byte Last => last;
+
+    /// <summary>The length of what the keys of a group begin with.</summary>
+    public int GroupBytes => groupBytes;
 }
 
 /// <summary>A store failed: the command that needed it gets an error, the node goes on.</summary>

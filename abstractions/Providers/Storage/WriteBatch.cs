@@ -150,11 +150,11 @@ public sealed class WriteBatch
         (_order, _ordered) = (order, _ranges.Count + count);
     }
 
-    /// <summary>Shows a sorted batch with other rows in one table, without copying any. Its range deletes stay.</summary>
-    /// <param name="table">The first byte of the keys whose puts and deletes are left out.</param>
-    /// <param name="instead">Puts and deletes in that table, or null. It is sorted by this.</param>
+    /// <summary>Shows a sorted batch with other rows in some tables, without copying any. Its range deletes stay.</summary>
+    /// <param name="tables">The keys whose puts and deletes are left out.</param>
+    /// <param name="instead">Puts and deletes in those tables, or null. It is sorted by this.</param>
     /// <returns>A sorted batch without a watermark. It cannot be added to, and the two batches must not change while it is in use.</returns>
-    public WriteBatch Replace(byte table, WriteBatch? instead)
+    public WriteBatch Replace(LookupTables tables, WriteBatch? instead)
     {
         Invariant.That(IsSorted, "only a sorted batch has its tables apart");
         instead?.Sort();
@@ -163,9 +163,9 @@ public sealed class WriteBatch
         view._blocks.AddRange([.. _blocks, .. instead?._blocks ?? []]);
         view._order =
         [
-            .. share(this, ..FirstRowFrom(table), firstBlock: 1),
+            .. share(this, ..FirstRowFrom(tables.First), firstBlock: 1),
             .. instead is null ? [] : share(instead, ..instead._ordered, 1 + _blocks.Count),
-            .. share(this, FirstRowFrom(table + 1).._ordered, firstBlock: 1),
+            .. share(this, FirstRowFrom(tables.Last + 1).._ordered, firstBlock: 1),
         ];
         view.Count = view._ordered = view._order.Length;
         foreach (BatchRow row in view)

@@ -106,7 +106,7 @@ internal sealed class CallRunner(
 
     [MethodImpl(MethodImplOptions.NoInlining)]
     private void LoadAtOnce(EngineCall call, Shard shard, ISession session, scoped ReadOnlySpan<byte> name) =>
-        reader.LoadAtOnce(shard, call.Names.Identify(data.Databases.Spaces[session.Database], name));
+        reader.AtOnce.LoadKey(shard, call.Names.Identify(data.Databases.Spaces[session.Database], name));
 
     private static void ThrowFailure(CallTicket ticket)
     {
@@ -389,6 +389,11 @@ internal sealed class CallRunner(
         else
         {
             commit.Conclude(call);
+        }
+
+        for (ulong mask = call.Pages.HasReadAtOnce ? call.Entered : 0; mask != 0; mask &= mask - 1)
+        {
+            data.Memory.EvictExcess(locks.First(mask));
         }
 
         ticket.Finish();

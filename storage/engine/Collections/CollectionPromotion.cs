@@ -18,13 +18,18 @@ internal sealed class CollectionPromotion(KeyspaceData data, ElementReader reade
     /// <summary>The cost of reading all elements, in rows.</summary>
     public static long CostOf(long elements, long bytes) => elements + (bytes / BytesPerRow);
 
+    /// <remarks>A race loses only a part of an estimate.</remarks>
+    public static void CountRead(Collection elements, int rows) => elements.ReadCost += RowsPerRead + CostOf(rows, rows * elements.AverageBytes);
+
+    public bool IsDue(Collection elements) =>
+        data.IsMedium(elements) && elements.ReadCost >= LoadsSpentMin * (RowsPerRead + CostOf(elements.Counts.Total, elements.PayloadBytes));
+
     /// <summary>Counts one read for a parked call, which pins the key. No lock is held.</summary>
     /// <exception cref="StorageException">The store failed.</exception>
     public void NoteRead(KeyEntry entry, Collection elements, int rows)
     {
-        // A race loses only a part of an estimate.
-        elements.ReadCost += RowsPerRead + CostOf(rows, rows * elements.AverageBytes);
-        if (data.IsMedium(elements) && elements.ReadCost >= LoadsSpentMin * (RowsPerRead + CostOf(elements.Counts.Total, elements.PayloadBytes)))
+        CountRead(elements, rows);
+        if (IsDue(elements))
         {
             Promote(entry, elements);
         }

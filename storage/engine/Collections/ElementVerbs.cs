@@ -633,9 +633,9 @@ internal sealed class ElementVerbs(
         ElementTree.Position at = elements.Tree.Find(suffix);
         if (!at.IsValid)
         {
-            if (elements.IsPaged && !elements.IsSurelyAbsent(suffix) && !elements.IsInResidentRange(suffix) && !call.Pages.FindsAbsentAtOnce(entry, suffix))
+            if (elements.IsPaged && !elements.IsSurelyAbsent(suffix) && !elements.IsInResidentRange(suffix) && call.Pages.TryLoad(entry, suffix))
             {
-                call.Needs.Add(new ColdElement(entry, elements, elements.Generation, suffix.ToArray()));
+                at = elements.Tree.Find(suffix);
             }
         }
         else

@@ -10,7 +10,12 @@ internal sealed class CallPages(KeyspaceData data, ColdReader reader, ColdNeeds 
 
     private const int MuchBytes = 256 * 1024;
 
+    /// <summary>What one run may read without being parked, and the least that a read counts. That holds its locks for well under a millisecond.</summary>
+    private const int AtOnceBytesMax = 128 * 1024;
+    private const int AtOnceBytesMin = 4096;
+
     private CallTicket? _ticket;
+    private long _atOnceBytes;
     private bool _isReading;
     private bool _runsCommands;
 
@@ -23,10 +28,13 @@ internal sealed class CallPages(KeyspaceData data, ColdReader reader, ColdNeeds 
     /// <summary>Whether full pages are likely to spare the call more runs.</summary>
     public bool WantsFullPages => HasLoadedMuch || _ticket?.Supplies.ElementMisses >= MissesMax - 2;
 
+    /// <summary>Whether this run may have loaded elements, for which others have to be unloaded when it ends.</summary>
+    public bool HasReadAtOnce => _atOnceBytes > 0;
+
     /// <summary>Another call begins.</summary>
     public void Begin(CallTicket? ticket, bool isReading, bool runsCommands)
     {
-        (_isReading, _runsCommands) = (isReading, runsCommands);
+        (_isReading, _runsCommands, _atOnceBytes) = (isReading, runsCommands, 0);
         if (_ticket != ticket)
         {
             _ticket = ticket;
@@ -61,6 +69,13 @@ internal sealed class CallPages(KeyspaceData data, ColdReader reader, ColdNeeds 
             return reader.LoadPage(request, Supplies);
         }
 
+        if (MayReadAtOnce(request.ExpectedBytes) && reader.AtOnce.TryRead(request) is { } read)
+        {
+            Supplies.Pin(request);
+            Supplies.Add(request, read);
+            return read;
+        }
+
         needs.Add(request);
         return null;
     }
@@ -71,8 +86,30 @@ internal sealed class CallPages(KeyspaceData data, ColdReader reader, ColdNeeds 
     /// <inheritdoc cref="RunRules.Length"/>
     public int RunLength => data.Runs.Length;
 
-    /// <summary>Asks the store at once whether it lacks an element, if the call <see cref="MissesInVain"/>.</summary>
-    public bool FindsAbsentAtOnce(KeyEntry entry, ReadOnlySpan<byte> suffix) => MissesInVain && !reader.HasElement(entry, suffix);
+    /// <summary>Looks for an element of a paged collection that memory does not know, or notes it as missing.</summary>
+    /// <returns>Whether it has been loaded.</returns>
+    public bool TryLoad(KeyEntry entry, ReadOnlySpan<byte> suffix)
+    {
+        Collection elements = entry.Elements!;
+        if (MayReadAtOnce(elements.AverageBytes) && reader.AtOnce.TryRead(entry, suffix) is { } state)
+        {
+            if (state.IsEmpty && _isReading)
+            {
+                return false;
+            }
+
+            elements.Load(suffix, state);
+            data.ShardOf(entry.Partition).Account(entry);
+            return true;
+        }
+
+        if (!MissesInVain || reader.HasElement(entry, suffix))
+        {
+            needs.Add(new ColdElement(entry, elements, elements.Generation, suffix.ToArray()));
+        }
+
+        return false;
+    }
 
     /// <summary>Loads an element of a page that the call has, for <see cref="Abstractions.Records.ElementCursor.Retain"/>.</summary>
     public void Retain(Collection elements, byte[] suffix, in RecordState state)
@@ -163,6 +200,10 @@ internal sealed class CallPages(KeyspaceData data, ColdReader reader, ColdNeeds 
 
     private static ElementPageRequest RangeRequest(KeyEntry entry, byte tag, byte[] low, byte[] high, int bytesMax) =>
         new(entry, entry.Elements!, entry.Elements!.Generation, entry.Elements.TrimVersion, tag, low, Reverse: false, bytesMax, high);
+
+    /// <remarks>After a miss, memory may hold writes over stored elements that were taken for absent.</remarks>
+    private bool MayReadAtOnce(long bytes) =>
+        _ticket is not null && needs.IsEmpty && !direct.IsActive && (_atOnceBytes += Math.Max(AtOnceBytesMin, bytes)) <= AtOnceBytesMax;
 
     private CallSupplies Supplies => _ticket!.Supplies;
 

@@ -46,6 +46,7 @@ internal sealed class ColdReader : IDisposable, IAsyncDisposable
         Keys = new KeyReader(data, store, _elements);
         _prefetcher = new KeyPrefetcher(data, store, Keys);
         _promotion = new CollectionPromotion(data, _elements);
+        AtOnce = new AtOnceReader(data, store, _prefetcher, _elements, _promotion);
         Expired = new ExpiredKeyScan(data, store, Keys);
         Streams = new ReplyStreams(store, _elements, data.Room);
         _logger = logger;
@@ -57,6 +58,8 @@ internal sealed class ColdReader : IDisposable, IAsyncDisposable
 
     public ElementReader Elements => _elements;
 
+    public AtOnceReader AtOnce { get; }
+
     public ExpiredKeyScan Expired { get; }
 
     public ReplyStreams Streams { get; }
@@ -67,6 +70,8 @@ internal sealed class ColdReader : IDisposable, IAsyncDisposable
     public long Failures { get; private set; }
 
     public int Waiting => _requests.Count;
+
+    public static bool IsFailure(Exception e) => e is StorageException or RecordFormatException or OutOfMemoryException;
 
     /// <summary>Begins to answer requests.</summary>
     public void Begin()
@@ -146,24 +151,6 @@ internal sealed class ColdReader : IDisposable, IAsyncDisposable
     /// <summary>The same on the caller's thread, for at most <see cref="KeyPrefetcher.KeysMax"/> keys.</summary>
     /// <exception cref="StorageException">The store failed.</exception>
     public void Prefetch(ReadOnlySpan<ColdKey> keys) => _prefetcher.Load(keys, mayEvict: true);
-
-    /// <summary>Loads the key of a command that is about to run, if it is cold and needs no wait for the disk. Its shard is locked.</summary>
-    public void LoadAtOnce(Shard shard, scoped in KeyIdentity key)
-    {
-        if (shard.Has(key.Hash, key.Name) || !shard.MayHaveCold(key.Hash, key.Name) || !_data.Unswept.IsEmpty)
-        {
-            return;
-        }
-
-        try
-        {
-            _prefetcher.LoadAtOnce(shard, new ColdKey(key.Hash, key.Partition, key.Name.ToArray()));
-        }
-        catch (Exception e) when (IsFailure(e))
-        {
-            // The command misses the key, and that read reports the failure.
-        }
-    }
 
     /// <summary>Writes the next part of a stream.</summary>
     /// <returns>False when that was the last.</returns>
@@ -472,8 +459,6 @@ internal sealed class ColdReader : IDisposable, IAsyncDisposable
             _requests.Add(request);
         }
     }
-
-    private static bool IsFailure(Exception e) => e is StorageException or RecordFormatException or OutOfMemoryException;
 
     private Exception OnFailure(Exception failure)
     {

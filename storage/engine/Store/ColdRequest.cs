@@ -65,6 +65,15 @@ internal sealed record ElementPageRequest(
     /// <summary>Where the page of a walk ends at the latest: the store need not be read further.</summary>
     public byte[]? Limit { get; private init; } = End ?? Elements.ResidentRanges.NextAfter(Tag, Bound, Reverse);
 
+    /// <summary>The first suffix that it may cover.</summary>
+    public byte[] Low => Reverse ? Limit ?? [Tag] : Bound;
+
+    /// <summary>The suffix behind the last that it may cover.</summary>
+    public byte[] High => Reverse ? Bound : Limit ?? [(byte)(Tag + 1)];
+
+    /// <summary>About how much it reads.</summary>
+    public long ExpectedBytes => Math.Min(Math.Min(Bytes, Elements.PayloadBytes), RowsMax * Elements.AverageBytes);
+
     /// <summary>The same forward request, for a walk that needs nothing from a suffix on.</summary>
     public ElementPageRequest Until(byte[]? end) => end is null || Limit?.AsSpan().SequenceCompareTo(end) < 0 ? this : this with { Limit = end };
 }

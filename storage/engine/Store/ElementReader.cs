@@ -26,20 +26,36 @@ internal sealed class ElementReader(IStore store, HeapRoom room)
 
     private RecordState Read(KeyEntry entry, Collection elements, ReadOnlySpan<byte> suffix)
     {
-        byte[]? value = store.Get(StorageKeys.Element(StoredName.SpaceOf(entry.Name), ObjectOf(entry, elements), suffix));
+        byte[]? value = store.Get(RowKey(entry, elements, suffix));
         room.PaceThread(comingBytes: value?.Length ?? 0);
         return value is null ? default : elements.Decode(value);
     }
+
+    /// <summary>The same if that needs no wait for the disk; otherwise null.</summary>
+    public RecordState? TryReadAtOnce(KeyEntry entry, ReadOnlySpan<byte> suffix) =>
+        !store.TryGetAtOnce(RowKey(entry, entry.Elements, suffix), out byte[]? value) ? null : value is null ? default(RecordState) : entry.Elements!.Decode(value);
 
     /// <summary>A run of elements.</summary>
     /// <exception cref="StorageException">The store failed.</exception>
     /// <exception cref="InsufficientMemoryException">They would take what others need.</exception>
     public ElementPage Read(ElementPageRequest request)
     {
-        byte[] low = request.Reverse ? request.Limit ?? [request.Tag] : request.Bound;
-        byte[] high = request.Reverse ? request.Bound : request.Limit ?? [(byte)(request.Tag + 1)];
+        using IStoreScan scan = Open(request.Entry, request.Elements, request.Low, request.High, request.Reverse, out _, request.IsReadOnce);
+        return Read(request, scan);
+    }
+
+    /// <summary>The same if that needs no wait for the disk; otherwise null.</summary>
+    public ElementPage? TryReadAtOnce(ElementPageRequest request)
+    {
+        using IStoreScan? scan = store.TryScanAtOnce(
+            RowKey(request.Entry, request.Elements, request.Low), RowKey(request.Entry, request.Elements, request.High), request.Reverse);
+        return scan is not null && Read(request, scan) is var page && !scan.HasStalled ? page : null;
+    }
+
+    private ElementPage Read(ElementPageRequest request, IStoreScan scan)
+    {
+        (byte[] low, byte[] high, int prefix) = (request.Low, request.High, StorageKeys.PrefixBytes);
         (List<StoredElement> rows, _rows) = (_rows ?? [], null);
-        using IStoreScan scan = Open(request.Entry, request.Elements, low, high, request.Reverse, out int prefix, request.IsReadOnce);
         long bytes = 0;
         long granted = HeapRoom.AskFrom;
         Dictionary<int, long>? skipped = null;
@@ -144,14 +160,14 @@ internal sealed class ElementReader(IStore store, HeapRoom room)
 
     private IStoreScan Open(KeyEntry entry, Collection? elements, byte[] low, byte[] high, bool reverse, out int prefix, bool isOnce = false)
     {
-        (int space, ulong id) = (StoredName.SpaceOf(entry.Name), ObjectOf(entry, elements));
         prefix = StorageKeys.PrefixBytes;
-        (byte[] from, byte[] to) = (StorageKeys.Element(space, id, low), StorageKeys.Element(space, id, high));
+        (byte[] from, byte[] to) = (RowKey(entry, elements, low), RowKey(entry, elements, high));
         return isOnce ? store.ScanOnce(from, to) : store.Scan(from, to, reverse);
     }
 
     /// <remarks>Read without the lock. The ID of a paged collection with rows changes only after it was emptied or dropped, and
     /// callers then discard what they read. Object 0 has no rows.</remarks>
-    private static ulong ObjectOf(KeyEntry entry, Collection? elements) =>
-        elements?.DamagedBundle is null ? elements?.ObjectId ?? 0 : throw ElementBundle.FailureOf(entry.Name);
+    private static byte[] RowKey(KeyEntry entry, Collection? elements, ReadOnlySpan<byte> suffix) => elements?.DamagedBundle is null
+        ? StorageKeys.Element(StoredName.SpaceOf(entry.Name), elements?.ObjectId ?? 0, suffix)
+        : throw ElementBundle.FailureOf(entry.Name);
 }

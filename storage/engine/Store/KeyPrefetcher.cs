@@ -34,19 +34,9 @@ internal sealed class KeyPrefetcher(KeyspaceData data, IStore store, KeyReader r
         }
     }
 
-    /// <summary>Loads a cold key under its shard's lock, if the store has all of it at hand. The caller holds no entry that is not pinned.</summary>
-    /// <exception cref="StorageException">The store failed.</exception>
-    public void LoadAtOnce(Shard shard, in ColdKey key)
-    {
-        if (store.TryGetAtOnce(KeyReader.RowKey(key), out byte[]? row) &&
-            (row is null || HeadRow.Read(row) is { ObjectId: 0, HasLargeValue: false, PagedValues.IsEmpty: true }))
-        {
-            Admit(key, row, shard.StoreVersion, mayEvict: true);
-        }
-    }
-
+    /// <summary>Loads a key from its head row, if that is still current.</summary>
     /// <returns>About the memory that the key takes.</returns>
-    private long Admit(in ColdKey key, byte[]? row, long version, bool mayEvict)
+    public long Admit(in ColdKey key, byte[]? row, long version, bool mayEvict)
     {
         KeyEntry? view = mayEvict ? reader.View(key, row) : null;
         KeyEntry entry = view ?? reader.Decode(data.Memory.ForCommand(key), row);

@@ -23,6 +23,10 @@ internal sealed class KeyReader(KeyspaceData data, IStore store, ElementReader e
     /// <summary>The key of the head row.</summary>
     public static byte[] RowKey(in ColdKey key) => StorageKeys.Head(StoredName.SpaceOf(key.Name), key.Hash, key.Name);
 
+    /// <summary>Whether <see cref="Decode"/> reads nothing more.</summary>
+    public static bool NeedsNoOtherRow(KeyspaceData data, in ColdKey key, in HeadRow head) => head is { HasLargeValue: false, PagedValues.IsEmpty: true } &&
+        (head.ObjectId == 0 || (CollectionRow.Read(head.Summary) is { HasNoRuns: true } summary && IsPaged(data, summary, key.SkipsElements)));
+
     /// <summary>What the store has of a key; of a collection larger than memory only what its head row says.</summary>
     /// <exception cref="StorageException">The store failed.</exception>
     public KeyEntry Read(in ColdKey key) => Decode(key, store.Get(RowKey(key)));
@@ -129,6 +133,10 @@ internal sealed class KeyReader(KeyspaceData data, IStore store, ElementReader e
     public IEnumerable<PassedKey> Pass(int space, ushort partition) =>
         new PartitionPass(data, store, partition, _sparePages).Read(name => StoredName.SpaceOf(name) == space, [space]);
 
+    private static bool IsPaged(KeyspaceData data, CollectionRow summary, bool skipsElements) =>
+        data.PagesEagerly || data.NeedsPaging(summary.Elements, summary.PayloadBytes) ||
+        (skipsElements && CollectionPromotion.CostOf(summary.Elements, summary.PayloadBytes) > SkippedRowsMin);
+
     private static StoredKey? Describe(ulong hash, byte[] name, ReadOnlySpan<byte> row) =>
         HeadRow.Read(row) is { TypeOrder: byte type } head ? new StoredKey(hash, name, KeyHash.PartitionOf(hash), type, head.Deadline) : null;
 
@@ -185,9 +193,7 @@ internal sealed class KeyReader(KeyspaceData data, IStore store, ElementReader e
             return entry.Elements = elements;
         }
 
-        bool isPaged = data.PagesEagerly || data.NeedsPaging(summary.Elements, summary.PayloadBytes) ||
-            (skipsElements && CollectionPromotion.CostOf(summary.Elements, summary.PayloadBytes) > SkippedRowsMin);
-        if (isPaged || !TryReadElements(entry, attach(new Collection(data.Types))))
+        if (IsPaged(data, summary, skipsElements) || !TryReadElements(entry, attach(new Collection(data.Types))))
         {
             Collection paged = attach(Collection.Paged(data.Types, summary));
             if (!summary.HasNoRuns)

@@ -6,13 +6,13 @@ using Marekvs.Abstractions.Crdt;
 namespace Marekvs.Storage.RocksDb.Runs;
 
 /// <summary>
-/// The unit that is read from a run file: a block, an index or the footer.
+/// The unit that is read from a run file: a block, a long value, an index or the footer.
 /// <code>checksum u32 | length before LZ4 compression u32, 0 if there is none | content</code>
 /// The checksum is the low half of XxHash3, seeded with the file's number and the offset, so that a misplaced frame fails it too.
 /// </summary>
 internal static class Frame
 {
-    private const int HeaderBytes = 2 * sizeof(uint);
+    public const int HeaderBytes = 2 * sizeof(uint);
 
     /// <summary>Content is stored compressed if that saves one in this many bytes.</summary>
     private const int SavedShareMin = 8;
@@ -40,30 +40,12 @@ internal static class Frame
         return length > 0;
     }
 
-    /// <param name="frame">What was read.</param>
-    /// <param name="seed">See <see cref="SeedOf"/>.</param>
-    /// <param name="room">Receives compressed content.</param>
-    /// <param name="content">What was written.</param>
-    /// <returns>False if it is damaged.</returns>
-    public static bool TryOpen(ReadOnlySpan<byte> frame, long seed, RecordWriter room, out ReadOnlySpan<byte> content)
-    {
-        content = frame[HeaderBytes..];
-        if (BinaryPrimitives.ReadUInt32LittleEndian(frame) != ChecksumOf(frame, seed))
-        {
-            return false;
-        }
+    public static bool IsIntact(ReadOnlySpan<byte> frame, long seed) => BinaryPrimitives.ReadUInt32LittleEndian(frame) == ChecksumOf(frame, seed);
 
-        int length = BinaryPrimitives.ReadInt32LittleEndian(frame[sizeof(uint)..]);
-        if (length == 0)
-        {
-            return true;
-        }
+    /// <summary>Zero if its content is not compressed.</summary>
+    public static int ExpandedLength(ReadOnlySpan<byte> frame) => BinaryPrimitives.ReadInt32LittleEndian(frame[sizeof(uint)..]);
 
-        room.Clear();
-        bool isWhole = LZ4Codec.Decode(content, room.Reserve(length)) == length;
-        content = room.Written;
-        return isWhole;
-    }
+    public static bool TryExpand(ReadOnlySpan<byte> frame, Span<byte> content) => LZ4Codec.Decode(frame[HeaderBytes..], content) == content.Length;
 
     private static uint ChecksumOf(ReadOnlySpan<byte> frame, long seed) => (uint)XxHash3.HashToUInt64(frame[sizeof(uint)..], seed);
 }

@@ -1,16 +1,27 @@
+using Marekvs.Abstractions.Crdt;
+
 namespace Marekvs.Storage.RocksDb.Runs;
 
 /// <summary>The keys from one up to, and without, another.</summary>
 internal readonly record struct KeyInterval(byte[] From, byte[] To)
 {
-    public bool IsEmpty => From.AsSpan().SequenceCompareTo(To) >= 0;
+    public bool IsEmpty => !IsBelow(From, To);
 
-    /// <summary>The keys that begin with a byte below 0xFF.</summary>
-    public static KeyInterval OfTable(byte table) => new([table], [checked((byte)(table + 1))]);
+    /// <summary>The least key above all that begin with some bytes, of which the first is below 0xFF.</summary>
+    public static byte[] EndOfPrefix(ReadOnlySpan<byte> prefix)
+    {
+        byte[] end = prefix.TrimEnd(byte.MaxValue).ToArray();
+        end[^1]++;
+        return end;
+    }
 
-    public KeyInterval Intersect(KeyInterval other) => new(
-        From.AsSpan().SequenceCompareTo(other.From) >= 0 ? From : other.From,
-        To.AsSpan().SequenceCompareTo(other.To) <= 0 ? To : other.To);
+    public bool Contains(ReadOnlySpan<byte> key) => !IsBelow(key, From) && IsBelow(key, To);
+
+    public bool Contains(KeyInterval other) => !IsBelow(other.From, From) && !IsBelow(To, other.To);
+
+    public bool Overlaps(KeyInterval other) => !Intersect(other).IsEmpty;
+
+    public KeyInterval Intersect(KeyInterval other) => new(IsBelow(From, other.From) ? other.From : From, IsBelow(other.To, To) ? other.To : To);
 
     /// <summary>The same keys as sorted intervals that do not touch.</summary>
     public static KeyInterval[] Union(IEnumerable<KeyInterval> intervals)
@@ -20,11 +31,11 @@ internal readonly record struct KeyInterval(byte[] From, byte[] To)
         List<KeyInterval> union = [];
         foreach (KeyInterval next in sorted)
         {
-            if (union.Count == 0 || next.From.AsSpan().SequenceCompareTo(union[^1].To) > 0)
+            if (union.Count == 0 || IsBelow(union[^1].To, next.From))
             {
                 union.Add(next);
             }
-            else if (next.To.AsSpan().SequenceCompareTo(union[^1].To) > 0)
+            else if (IsBelow(union[^1].To, next.To))
             {
                 union[^1] = union[^1] with { To = next.To };
             }
@@ -34,25 +45,38 @@ internal readonly record struct KeyInterval(byte[] From, byte[] To)
     }
 
     /// <summary>The interval of a <see cref="Union"/> that contains a key.</summary>
-    public static KeyInterval? Find(KeyInterval[] union, ReadOnlySpan<byte> key)
+    public static KeyInterval? Find(KeyInterval[] union, ReadOnlySpan<byte> key) =>
+        CountBelow(union, key) is int at && at < union.Length && !IsBelow(key, union[at].From) ? union[at] : null;
+
+    /// <summary>The part of a <see cref="Union"/> within bounds.</summary>
+    public static KeyInterval[] Within(KeyInterval[] union, KeyInterval bounds) =>
+        CountBelow(union, bounds.From) is int first && first < union.Length && union[first].Overlaps(bounds)
+            ? [.. union.Skip(first).Select(bounds.Intersect).TakeWhile(static part => !part.IsEmpty)]
+            : [];
+
+    /// <summary>Reads what <see cref="Write"/> wrote.</summary>
+    public static KeyInterval Read(ref RecordReader reader) => new(reader.ReadBytes(reader.ReadLength()).ToArray(), reader.ReadBytes(reader.ReadLength()).ToArray());
+
+    /// <summary>Writes <c>length varint | from | length varint | to</c>.</summary>
+    public void Write(RecordWriter to)
     {
-        for ((int low, int high) = (0, union.Length - 1); low <= high;)
+        to.WriteLength(From.Length);
+        to.WriteBytes(From);
+        to.WriteLength(To.Length);
+        to.WriteBytes(To);
+    }
+
+    private static bool IsBelow(ReadOnlySpan<byte> left, ReadOnlySpan<byte> right) => left.SequenceCompareTo(right) < 0;
+
+    private static int CountBelow(KeyInterval[] union, ReadOnlySpan<byte> key)
+    {
+        (int low, int high) = (0, union.Length);
+        while (low < high)
         {
             int middle = (low + high) >>> 1;
-            if (key.SequenceCompareTo(union[middle].From) < 0)
-            {
-                high = middle - 1;
-            }
-            else if (key.SequenceCompareTo(union[middle].To) >= 0)
-            {
-                low = middle + 1;
-            }
-            else
-            {
-                return union[middle];
-            }
+            (low, high) = IsBelow(key, union[middle].To) ? (low, middle) : (middle + 1, high);
         }
 
-        return null;
+        return low;
     }
 }

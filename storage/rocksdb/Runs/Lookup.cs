@@ -1,54 +1,52 @@
-using Marekvs.Abstractions.Crdt;
-
 namespace Marekvs.Storage.RocksDb.Runs;
 
-/// <summary>What a run says of a key.</summary>
-internal enum LookupResult
+/// <summary>Finds one key, from the newest run to the oldest.</summary>
+internal static class Lookup
 {
-    /// <summary>Nothing: older runs decide.</summary>
-    Unknown,
-
-    /// <summary><see cref="Lookup.Value"/> is its value, or null if it is deleted.</summary>
-    Known,
-
-    /// <summary>The disk has been asked for a frame, and the lookup may not wait.</summary>
-    WouldWait,
-}
-
-/// <summary>The search for one key, from the newest run to the oldest.</summary>
-internal ref struct Lookup(ReadOnlySpan<byte> key, bool mayWait)
-{
-    [ThreadStatic]
-    private static ReadBuffers? _ofThread;
-
-    public ReadOnlySpan<byte> Key { get; } = key;
-
-    public UInt128 Prefix { get; } = KeyPrefix.Of(key);
-
-    public ulong Hash { get; } = SectionIndex.HashOf(key);
-
-    public bool MayWait { get; } = mayWait;
-
-    public ReadBuffers Buffers { get; } = _ofThread ??= new ReadBuffers();
-
-    public byte[]? Value { get; set; }
-}
-
-/// <summary>The memory that frames are read into.</summary>
-internal sealed class ReadBuffers
-{
-    private const int BytesKept = 64 * 1024;
-
-    public RecordWriter Index { get; } = new(capacity: 0, BytesKept);
-
-    public RecordWriter Frame { get; } = new(capacity: 0, BytesKept);
-
-    public RecordWriter Block { get; } = new(capacity: 0, BytesKept);
-
-    /// <summary>Releases what a large row has taken.</summary>
-    public void Trim()
+    /// <returns>Null if the key is absent, or the budget has stalled.</returns>
+    public static byte[]? Find(Run[] runs, ReadOnlySpan<byte> key, ReadBudget? budget)
     {
-        Frame.Clear();
-        Block.Clear();
+        ulong hash = SectionIndex.HashOf(key);
+        var frames = new FrameReader(budget);
+        try
+        {
+            for (int i = runs.Length - 1; i >= 0 && budget is not { HasStalled: true }; i--)
+            {
+                ArraySegment<byte> block = ReadBlock(runs[i], key, hash, ref frames);
+                if (BlockRow.Seek(block, key) is var row && row.KeyIn(block).SequenceEqual(key))
+                {
+                    return row.Form == RowForm.Tombstone ? null : frames.ReadValue(runs[i], block, row).ToArray();
+                }
+
+                if (KeyInterval.Find(runs[i].Footer.Deleted, key) is not null)
+                {
+                    break;
+                }
+            }
+
+            return null;
+        }
+        finally
+        {
+            frames.Dispose();
+        }
+    }
+
+    /// <summary>The only block of a run that may have a key; empty if there is none.</summary>
+    private static ArraySegment<byte> ReadBlock(Run run, ReadOnlySpan<byte> key, ulong hash, ref FrameReader frames)
+    {
+        if (!run.Footer.Keys.Contains(key))
+        {
+            return default;
+        }
+
+        int section = run.Footer.Separators.PartOf(key);
+        if (run.ReadIndex(section, ref frames, mayKeep: true) is not { Count: > 0 } encoded || (new SectionIndex(encoded) is var index && !index.MayContain(hash)))
+        {
+            return default;
+        }
+
+        (int start, int length) = index.Blocks[index.Separators.PartOf(key)];
+        return frames.Read(run.File, run.Id, run.Footer.Sections[section].Start + start, length);
     }
 }

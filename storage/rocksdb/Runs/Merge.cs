@@ -10,20 +10,21 @@ internal sealed record Merge(RunRange Inputs, bool IsFull, int Pieces = 1)
     public bool Reclaims { get; init; }
 
     /// <summary>Whether a run of a range is among its inputs.</summary>
-    public bool Uses(RunRange range, Run run) => range.First <= Inputs.Last && range.Last >= Inputs.First && Inputs.Runs.Contains(run);
+    public bool Uses(RunRange range, Run run) => Inputs.Runs.Contains(run) && range.Keys.Overlaps(Inputs.Keys);
 
     /// <summary>The caller keeps the inputs open. Nothing changes if it fails.</summary>
     public void Execute(RunTable table, bool compresses, CancellationToken cancellation)
     {
         List<Run> outputs = [];
+        List<byte[]> bounds = [Inputs.Keys.From];
         try
         {
-            var rows = new MergedCursor(Inputs.Runs, Inputs.Clip(table.Keys), reverse: false);
+            using var rows = new MergedCursor(Inputs.Runs, new Walk(Inputs.Keys));
             rows.MoveNext();
             do
             {
                 using var writer = new RunWriter(table, hasFilters: !IsFull, compresses && IsFull);
-                Copy(rows, writer, outputs.Count + 1 < Pieces ? Inputs.Bytes / Pieces : long.MaxValue, cancellation);
+                bounds.Add(Copy(rows, writer, outputs.Count + 1 < Pieces ? Inputs.Bytes / Pieces : long.MaxValue, cancellation));
                 outputs.AddRange(writer.Finish(IsFull ? [] : rows.Deleted) is { } run ? [run] : []);
             }
             while (rows.Current is not null);
@@ -34,26 +35,36 @@ internal sealed record Merge(RunRange Inputs, bool IsFull, int Pieces = 1)
             throw;
         }
 
-        table.Replace([.. outputs], range => Apply(range, outputs));
+        table.Replace([.. outputs], range => Apply(range, outputs, bounds));
     }
 
-    /// <summary>Stops after some bytes, but never between two keys with one prefix.</summary>
-    private void Copy(MergedCursor rows, RunWriter writer, long bytes, CancellationToken cancellation)
+    /// <returns>Where the range of the output ends.</returns>
+    private byte[] Copy(MergedCursor rows, RunWriter writer, long bytes, CancellationToken cancellation)
     {
-        for (RunCursor? row = rows.Current; row is not null && (writer.Bytes <= bytes || row.Prefix == writer.Last); row = rows.MoveNext())
+        for (RunCursor? row = rows.Current; row is not null; row = rows.MoveNext())
         {
             cancellation.ThrowIfCancellationRequested();
-            if (!(IsFull && row.IsTombstone))
+            if (IsFull && row.IsTombstone)
             {
-                writer.Add(row.Key, row.Value, row.IsTombstone);
+                continue;
             }
+
+            if (writer.CutBefore(row.Key, bytes) is { } end)
+            {
+                return end;
+            }
+
+            row.LoadValue();
+            writer.Add(row.Key, row.Value, row.IsTombstone);
         }
+
+        return Inputs.Keys.To;
     }
 
     /// <summary>Meanwhile the range may have got newer runs, been split by a full merge, or lost the inputs to a delete.</summary>
-    private IEnumerable<RunRange> Apply(RunRange range, List<Run> outputs)
+    private IEnumerable<RunRange> Apply(RunRange range, List<Run> outputs, List<byte[]> bounds)
     {
-        int at = range.First >= Inputs.First && range.Last <= Inputs.Last ? range.Runs.AsSpan().IndexOf(Inputs.Runs) : -1;
+        int at = Inputs.Keys.Contains(range.Keys) ? range.Runs.AsSpan().IndexOf(Inputs.Runs) : -1;
         if (at < 0)
         {
             return [range];
@@ -62,9 +73,6 @@ internal sealed record Merge(RunRange Inputs, bool IsFull, int Pieces = 1)
         Run[] newer = range.Runs[(at + Inputs.Runs.Length)..];
         return outputs.Count <= 1
             ? [range with { Runs = [.. range.Runs[..at], .. outputs, .. newer] }]
-            : outputs.Select((output, i) => new RunRange(
-                i == 0 ? range.First : output.Footer.Sections[0].First,
-                i + 1 == outputs.Count ? range.Last : outputs[i + 1].Footer.Sections[0].First - 1,
-                [output, .. newer]));
+            : outputs.Select((output, i) => new RunRange(new KeyInterval(bounds[i], bounds[i + 1]), [output, .. newer]));
     }
 }

@@ -69,8 +69,8 @@ internal sealed class MergePolicy(long rangeBytesMin = 16 * 1024 * 1024)
     }
 
     /// <summary>About what the range deletes of its runs hide in older ones.</summary>
-    private static long DeletedBytes(RunRange range) => range.Runs.Index().Sum(newer => newer.Item.Footer.Deleted.Sum(keys => range.Runs.Take(newer.Index).Sum(
-        older => older.BytesIn(UInt128.Max(range.First, KeyPrefix.Of(keys.From)), UInt128.Min(range.Last, KeyPrefix.Of(keys.To))))));
+    private static long DeletedBytes(RunRange range) => range.Runs.Index().Sum(newer => KeyInterval.Within(newer.Item.Footer.Deleted, range.Keys)
+        .Sum(keys => range.Runs.Take(newer.Index).Sum(older => older.BytesStartingIn(keys))));
 
     /// <summary>The newest stretch of runs of similar size, if it is long enough.</summary>
     private static RunRange? ChooseNewer(RunRange range, int first)

@@ -1,28 +1,30 @@
 namespace Marekvs.Storage.RocksDb.Runs;
 
-/// <summary>Walks several runs as one: of each key it gives the newest row, which may be a tombstone.</summary>
-internal sealed class MergedCursor
+/// <summary>Walks several runs as one: of each key it gives the newest row, which may be a tombstone. It ends early if the budget stalls.</summary>
+internal sealed class MergedCursor : IDisposable
 {
-    // Those that have a row, from the newest run to the oldest.
-    private readonly List<RunCursor> _cursors = [];
-    private readonly bool _reverse;
+    private readonly Walk _walk;
+
+    // Those from _first on have a row, and are in the order of the walk.
+    private readonly RunCursor[] _cursors;
+    private int _first;
 
     /// <param name="runs">From the oldest to the newest.</param>
-    /// <param name="bounds">The keys to visit.</param>
-    /// <param name="reverse">From the greatest key down.</param>
-    public MergedCursor(Run[] runs, KeyInterval bounds, bool reverse)
+    /// <param name="walk">What to visit.</param>
+    public MergedCursor(Run[] runs, Walk walk)
     {
-        _reverse = reverse;
+        (_walk, _cursors, _first) = (walk, new RunCursor[runs.Length], runs.Length);
         for (int i = runs.Length - 1; i >= 0; i--)
         {
-            if (new RunCursor(runs[i], bounds, Deleted, reverse) is var cursor && cursor.Start())
+            if (runs[i].Footer.Keys.Overlaps(walk.Bounds))
             {
-                _cursors.Add(cursor);
+                RunCursor cursor = _cursors[--_first] = new RunCursor(runs[i], walk, Deleted) { Age = runs.Length - i };
+                Place(_first, cursor.Start());
             }
 
-            if (runs[i].Footer.Deleted is [_, ..] deleted)
+            if (KeyInterval.Within(runs[i].Footer.Deleted, walk.Bounds) is [_, ..] deleted)
             {
-                Deleted = KeyInterval.Union(Deleted.Concat(deleted.Select(bounds.Intersect)));
+                Deleted = KeyInterval.Union(Deleted.Concat(deleted));
             }
         }
     }
@@ -35,32 +37,48 @@ internal sealed class MergedCursor
 
     public RunCursor? MoveNext()
     {
-        if (Current?.MoveNext() == false)
+        if (Current is { } last)
         {
-            _cursors.Remove(Current);
+            while (_first + 1 < _cursors.Length && _cursors[_first + 1].Key.SequenceEqual(last.Key))
+            {
+                Place(_first + 1, _cursors[_first + 1].MoveNext());
+            }
+
+            Place(_first, last.MoveNext());
         }
 
-        RunCursor? first = null;
-        for (int i = 0; i < _cursors.Count; i++)
-        {
-            RunCursor cursor = _cursors[i];
-            int order = first is null ? -1 : Compare(cursor, first);
-            if (order < 0)
-            {
-                first = cursor;
-            }
-            else if (order == 0 && !cursor.MoveNext())
-            {
-                _cursors.RemoveAt(i--);
-            }
-        }
-
-        return Current = first;
+        return Current = _first < _cursors.Length && _walk.Budget is not { HasStalled: true } ? _cursors[_first] : null;
     }
 
-    private int Compare(RunCursor left, RunCursor right)
+    public void Dispose()
     {
-        int order = left.Prefix != right.Prefix ? (left.Prefix < right.Prefix ? -1 : 1) : left.Key.SequenceCompareTo(right.Key);
-        return _reverse ? -order : order;
+        for (Current = null; _first < _cursors.Length; _first++)
+        {
+            _cursors[_first].Dispose();
+        }
+    }
+
+    /// <summary>Restores the order after the first or second cursor has moved.</summary>
+    private void Place(int at, bool hasRow)
+    {
+        RunCursor cursor = _cursors[at];
+        if (!hasRow)
+        {
+            cursor.Dispose();
+            _cursors[at] = _cursors[_first++];
+            return;
+        }
+
+        for (ReadOnlySpan<byte> key = cursor.Key; at + 1 < _cursors.Length; at++)
+        {
+            RunCursor next = _cursors[at + 1];
+            int order = next.Key.SequenceCompareTo(key);
+            if (order == 0 ? next.Age > cursor.Age : order < 0 == _walk.Reverse)
+            {
+                break;
+            }
+
+            (_cursors[at], _cursors[at + 1]) = (next, cursor);
+        }
     }
 }

@@ -1,64 +1,84 @@
-using Marekvs.Abstractions.Crdt;
-
 namespace Marekvs.Storage.RocksDb.Runs;
 
-/// <summary>Walks the rows of a run within bounds, tombstones too, in either direction.</summary>
+/// <summary>What a walk over runs visits.</summary>
+/// <param name="Bounds">The keys.</param>
+/// <param name="Reverse">From the greatest key down.</param>
+/// <param name="Group">The hash of the group that has all these keys, if there is one.</param>
+/// <param name="Budget">Null to wait for the disk.</param>
+internal sealed record Walk(KeyInterval Bounds, bool Reverse = false, ulong? Group = null, ReadBudget? Budget = null);
+
+/// <summary>Walks the rows of a run, tombstones too. It ends early if the budget stalls.</summary>
 /// <param name="run">The run, which the caller keeps open.</param>
-/// <param name="bounds">The keys to visit.</param>
+/// <param name="walk">What to visit.</param>
 /// <param name="hidden">A <see cref="KeyInterval.Union"/> of what newer runs delete. It is passed without being read.</param>
-/// <param name="reverse">From the greatest key down.</param>
-internal sealed class RunCursor(Run run, KeyInterval bounds, KeyInterval[] hidden, bool reverse)
+internal sealed class RunCursor(Run run, Walk walk, KeyInterval[] hidden) : IDisposable
 {
-    /// <summary>Each read of a forward walk is twice as long as the last, up to this. The buffer stays off the large object heap.</summary>
-    private const int ReadBytesMax = 32 * 1024;
-
-    private const int ReadsAhead = 8;
-
-    private readonly UInt128 _endPrefix = KeyPrefix.Of(reverse ? bounds.From : bounds.To);
-    private readonly RecordWriter _indexFrame = new(capacity: 0);
-    private readonly RecordWriter _index = new(capacity: 0);
-    private readonly RecordWriter _frames = new(capacity: 0, kept: 2 * ReadBytesMax);
-    private readonly RecordWriter _block = new(capacity: 0);
-    private readonly List<BlockRow> _rows = [];
-    private long _framesAt;
+    private FrameReader _indexFrames = new(walk.Budget);
+    private FrameReader _blockFrames = new(walk.Budget);
+    private FrameReader _valueFrames = new(walk.Budget);
+    private ArraySegment<byte> _index;
+    private ArraySegment<byte> _block;
+    private ArraySegment<byte> _value;
     private int _sectionAt = -1;
     private int _blockAt;
-    private int _rowAt;
     private BlockRow _row;
 
-    public ReadOnlySpan<byte> Key => _block.Written[_row.KeyAt.._row.ValueAt];
+    /// <summary>Its place among the runs of a walk, from the newest on.</summary>
+    public int Age { get; init; }
 
-    public ReadOnlySpan<byte> Value => _block.Written[_row.ValueAt.._row.End];
+    public ReadOnlySpan<byte> Key => _row.KeyIn(_block);
 
-    public bool IsTombstone => _row.IsTombstone;
+    public ReadOnlySpan<byte> Value => _value;
 
-    public UInt128 Prefix { get; private set; }
+    public bool IsTombstone => _row.Form == RowForm.Tombstone;
 
-    private int Direction => reverse ? -1 : 1;
+    private SectionIndex Index => new(_index);
 
-    private SectionIndex Index => new(_index.Written, run.Footer.Sections[_sectionAt].First);
+    /// <summary>Sets <see cref="Value"/>, which is valid until the next step.</summary>
+    public void LoadValue() => _value = _valueFrames.ReadValue(run, _block, _row);
 
     /// <summary>Goes to the first row.</summary>
-    public bool Start() => Settle(Seek(reverse ? bounds.To : bounds.From));
+    public bool Start() => !LacksGroup() && Settle(Seek(walk.Reverse ? walk.Bounds.To : walk.Bounds.From));
 
-    public bool MoveNext() => Settle(Step());
+    public bool MoveNext()
+    {
+        if (_row.Form == RowForm.Reference)
+        {
+            _valueFrames.Dispose();
+            _value = default;
+        }
+
+        return Settle(Step());
+    }
+
+    public void Dispose()
+    {
+        _indexFrames.Dispose();
+        _blockFrames.Dispose();
+        _valueFrames.Dispose();
+    }
+
+    private bool LacksGroup()
+    {
+        if (walk.Group is not { } group || !run.Footer.HasFilters)
+        {
+            return false;
+        }
+
+        int section = run.Footer.Separators.PartOf(walk.Bounds.From);
+        return section == run.Footer.Separators.PartBefore(walk.Bounds.To) && !(OpenSection(section) && Index.MayContain(group));
+    }
 
     private bool Settle(bool hasRow)
     {
-        while (hasRow)
+        while (hasRow && Key.SequenceCompareTo(walk.Reverse ? walk.Bounds.From : walk.Bounds.To) < 0 != walk.Reverse)
         {
-            Prefix = KeyPrefix.Of(Key);
-            if ((reverse ? Prefix <= _endPrefix : Prefix >= _endPrefix) && Key.SequenceCompareTo(reverse ? bounds.From : bounds.To) < 0 == reverse)
-            {
-                return false;
-            }
-
             if (KeyInterval.Find(hidden, Key) is not { } passed)
             {
                 return true;
             }
 
-            hasRow = Seek(reverse ? passed.From : passed.To);
+            hasRow = Seek(walk.Reverse ? passed.From : passed.To);
         }
 
         return false;
@@ -67,93 +87,56 @@ internal sealed class RunCursor(Run run, KeyInterval bounds, KeyInterval[] hidde
     /// <summary>Goes to the first row from a key on, or in reverse to the last row before it.</summary>
     private bool Seek(byte[] key)
     {
-        key = KeyInterval.Find(hidden, key) is { } passed ? (reverse ? passed.From : passed.To) : key;
-        UInt128 prefix = KeyPrefix.Of(key);
-        if (!(reverse ? run.HasRowsIn(_endPrefix, prefix) && prefix >= _endPrefix : run.HasRowsIn(prefix, _endPrefix) && prefix <= _endPrefix))
+        key = KeyInterval.Find(hidden, key) is { } passed ? (walk.Reverse ? passed.From : passed.To) : key;
+        if (!run.Footer.Keys.Overlaps(walk.Reverse ? walk.Bounds with { To = key } : walk.Bounds with { From = key }) ||
+            !OpenSection(PartAt(run.Footer.Separators, key)) || !OpenBlock(PartAt(Index.Separators, key)))
         {
             return false;
         }
 
-        // Keys with this prefix or fence may begin before the first section or block that begins with one.
-        OpenSection(run.LastSectionThrough(reverse || prefix == 0 ? prefix : prefix - 1));
-        uint fence = Index.FenceOf(prefix);
-        OpenBlock(reverse ? Index.LastThrough(fence) : fence == 0 ? 0 : Index.LastThrough(fence - 1));
-        bool hasRow = true;
-        while (hasRow && Key.SequenceCompareTo(key) < 0 != reverse)
-        {
-            hasRow = Step();
-        }
-
-        return hasRow;
+        _row = BlockRow.Gap(BlockRow.Seek(_block, key).Start);
+        return Step();
     }
+
+    private int PartAt(Separators separators, byte[] key) => walk.Reverse ? separators.PartBefore(key) : separators.PartOf(key);
 
     private bool Step()
     {
-        if ((uint)(_rowAt += Direction) < (uint)_rows.Count)
-        {
-            _row = _rows[_rowAt];
-        }
-        else if ((uint)(_blockAt + Direction) < (uint)Index.Fences.Length)
-        {
-            OpenBlock(_blockAt + Direction);
-        }
-        else if ((uint)(_sectionAt + Direction) < (uint)run.Footer.Sections.Length)
-        {
-            OpenSection(_sectionAt + Direction);
-            OpenBlock(reverse ? Index.Fences.Length - 1 : 0);
-        }
-        else
+        if ((walk.Reverse ? _row.Start == 0 : _row.End == _block.Count) && !OpenNextBlock())
         {
             return false;
         }
 
+        _row = walk.Reverse ? _row.PreviousIn(_block) : BlockRow.Read(_block, _row.End);
         return true;
     }
 
-    private void OpenSection(int section)
+    private bool OpenNextBlock()
+    {
+        int direction = walk.Reverse ? -1 : 1;
+        return (uint)(_blockAt + direction) < (uint)Index.Blocks.Length
+            ? OpenBlock(_blockAt + direction)
+            : (uint)(_sectionAt + direction) < (uint)run.Footer.Sections.Length &&
+                OpenSection(_sectionAt + direction) && OpenBlock(walk.Reverse ? Index.Blocks.Length - 1 : 0);
+    }
+
+    /// <remarks>Only the first index may stay in memory: a long walk does not need its indexes again.</remarks>
+    private bool OpenSection(int section)
     {
         if (section != _sectionAt)
         {
-            _index.Clear();
-            _index.WriteBytes(run.ReadIndex(section, _indexFrame, mayWait: true, mayKeep: false));
-            _sectionAt = section;
+            (_index, _sectionAt) = (run.ReadIndex(section, ref _indexFrames, mayKeep: _sectionAt < 0), section);
         }
+
+        return _index.Count > 0;
     }
 
-    private void OpenBlock(int block)
+    private bool OpenBlock(int block)
     {
-        (int start, int length) = Index.FrameOf(block);
+        (int start, int length) = Index.Blocks[block];
         long offset = run.Footer.Sections[_sectionAt].Start + start;
-        _block.Clear();
-        ReadOnlySpan<byte> rows = run.Open(Read(offset, length), offset, _block);
-        if (_block.Length == 0)
-        {
-            _block.WriteBytes(rows);
-        }
-
-        _rows.Clear();
-        for (int at = 0; at < rows.Length; at = _rows[^1].End)
-        {
-            _rows.Add(BlockRow.Read(rows, at));
-        }
-
-        (_blockAt, _rowAt) = (block, reverse ? _rows.Count - 1 : 0);
-        _row = _rows[_rowAt];
-    }
-
-    private ReadOnlySpan<byte> Read(long offset, int length)
-    {
-        if (offset < _framesAt || offset + length > _framesAt + _frames.Length)
-        {
-            int count = (int)Math.Clamp(reverse ? 0 : Math.Min(2L * _frames.Length, ReadBytesMax), length, run.Bytes - offset);
-            _frames.Clear();
-            run.File.Read(_frames.Reserve(count), _framesAt = offset);
-            if (count == ReadBytesMax)
-            {
-                run.File.Prefetch(offset + count, ReadsAhead * ReadBytesMax);
-            }
-        }
-
-        return _frames.Written.Slice((int)(offset - _framesAt), length);
+        _block = walk.Reverse ? _blockFrames.Read(run.File, run.Id, offset, length) : _blockFrames.ReadNext(run, offset, length);
+        (_blockAt, _row) = (block, BlockRow.Gap(walk.Reverse ? _block.Count : 0));
+        return _block.Count > 0;
     }
 }

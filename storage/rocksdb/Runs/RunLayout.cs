@@ -5,12 +5,13 @@ namespace Marekvs.Storage.RocksDb.Runs;
 /// <summary>
 /// The runs of one moment: ranges that together cover all keys. It is immutable, and keeps its runs open until its last reader disposes it.
 /// Its encoding is the manifest, in which numbers are varints:
-/// <code>version u8 | runs | { number | offset of the footer | bytes } | ranges | { first prefix | runs | { number } }</code>
+/// <code>version u8 | runs | { number | offset of the footer | bytes } | ranges | { KeyInterval | runs | { number } }</code>
 /// </summary>
 internal sealed class RunLayout : IDisposable
 {
-    private const byte Version = 1;
+    private const byte Version = 2;
 
+    private readonly byte[] _separators;
     private int _references = 1;
 
     /// <param name="ranges">In order. Neighbours without runs become one; a range with runs must never widen.</param>
@@ -21,7 +22,7 @@ internal sealed class RunLayout : IDisposable
         {
             if (range.Runs.Length == 0 && joined is [.., { Runs: [] }])
             {
-                joined[^1] = joined[^1] with { Last = range.Last };
+                joined[^1] = joined[^1] with { Keys = joined[^1].Keys with { To = range.Keys.To } };
             }
             else
             {
@@ -30,12 +31,16 @@ internal sealed class RunLayout : IDisposable
         }
 
         Ranges = [.. joined];
+        _separators = Separators.Encode([.. joined.Skip(1).Select(static range => range.Keys.From)]);
         Runs = [.. Ranges.SelectMany(static range => range.Runs).Distinct()];
         Bytes = Runs.Sum(static run => run.Bytes);
         Array.ForEach(Runs, static run => run.Retain());
     }
 
     public RunRange[] Ranges { get; }
+
+    /// <summary>Those of its ranges.</summary>
+    public Separators Separators => new(_separators);
 
     /// <summary>Each run once.</summary>
     public Run[] Runs { get; }
@@ -44,7 +49,7 @@ internal sealed class RunLayout : IDisposable
 
     public byte[] Manifest => field ??= Encode();
 
-    public static RunLayout CreateEmpty() => new([new RunRange(0, UInt128.MaxValue, [])]);
+    public static RunLayout CreateEmpty(KeyInterval keys) => new([new RunRange(keys, [])]);
 
     /// <exception cref="IOException">A file is missing, or cannot be read.</exception>
     /// <exception cref="InvalidDataException">A footer is damaged, or the manifest is of another version.</exception>
@@ -68,14 +73,14 @@ internal sealed class RunLayout : IDisposable
             var ranges = new RunRange[(int)reader.ReadVarint()];
             for (int i = 0; i < ranges.Length; i++)
             {
-                ranges[i] = new RunRange(reader.ReadVarint(), UInt128.MaxValue, new Run[(int)reader.ReadVarint()]);
+                ranges[i] = new RunRange(KeyInterval.Read(ref reader), new Run[(int)reader.ReadVarint()]);
                 foreach (ref Run run in ranges[i].Runs.AsSpan())
                 {
                     run = runs[(long)reader.ReadVarint()];
                 }
             }
 
-            return new RunLayout(ranges.Select((range, i) => i + 1 < ranges.Length ? range with { Last = ranges[i + 1].First - 1 } : range));
+            return new RunLayout(ranges);
         }
         finally
         {
@@ -106,33 +111,8 @@ internal sealed class RunLayout : IDisposable
         }
     }
 
-    /// <summary>The index of the range that has a prefix.</summary>
-    public int RangeOf(UInt128 prefix)
-    {
-        int last = 0;
-        for (int left = Ranges.Length; left > 1; left -= left >> 1)
-        {
-            last += Ranges[last + (left >> 1)].First <= prefix ? left >> 1 : 0;
-        }
-
-        return last;
-    }
-
-    /// <returns>False if the disk has been asked, and the lookup may not wait.</returns>
-    public bool TryGet(ReadOnlySpan<byte> key, bool mayWait, out byte[]? value)
-    {
-        var lookup = new Lookup(key, mayWait);
-        Run[] runs = Ranges[RangeOf(lookup.Prefix)].Runs;
-        LookupResult result = LookupResult.Unknown;
-        for (int i = runs.Length - 1; i >= 0 && result == LookupResult.Unknown; i--)
-        {
-            result = runs[i].Find(ref lookup);
-        }
-
-        lookup.Buffers.Trim();
-        value = lookup.Value;
-        return result != LookupResult.WouldWait;
-    }
+    /// <inheritdoc cref="Lookup.Find"/>
+    public byte[]? Get(ReadOnlySpan<byte> key, ReadBudget? budget) => Lookup.Find(Ranges[Separators.PartOf(key)].Runs, key, budget);
 
     private byte[] Encode()
     {
@@ -147,7 +127,7 @@ internal sealed class RunLayout : IDisposable
         manifest.WriteLength(Ranges.Length);
         foreach (RunRange range in Ranges)
         {
-            manifest.WriteVarint(range.First);
+            range.Keys.Write(manifest);
             manifest.WriteLength(range.Runs.Length);
             Array.ForEach(range.Runs, run => manifest.WriteVarint((ulong)run.Id));
         }

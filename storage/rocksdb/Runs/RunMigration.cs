@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Marekvs.Storage.RocksDb.Runs;
 
-/// <summary>Moves the rows that the other store still has of the table into runs, a range at a time. Each step deletes them there in the
+/// <summary>Moves the rows that the other store still has of the tables into runs, a range at a time. Each step deletes them there in the
 /// batch with the manifest, so an interrupted migration simply goes on with what is left.</summary>
 internal static class RunMigration
 {
@@ -20,8 +20,7 @@ internal static class RunMigration
         for (byte[] from = [.. table.ManifestKey, 0]; WriteNext(others, table, from, rangeBytes, settings.Compresses) is var (run, end); from = end)
         {
             // Only the last range is empty, since nothing is committed before the migration has ended.
-            UInt128 last = run.Footer.Last;
-            table.Commit([run], range => range.Last < UInt128.MaxValue ? [range] : [new(range.First, last, [run]), range with { First = last + 1 }], manifest =>
+            table.Commit([run], range => range.Runs.Length > 0 ? [range] : Split(range, run, end), manifest =>
             {
                 var batch = new WriteBatch();
                 batch.DeleteRange(from, end);
@@ -34,17 +33,20 @@ internal static class RunMigration
         }
     }
 
+    private static IEnumerable<RunRange> Split(RunRange empty, Run run, byte[] end) =>
+        new RunRange[] { new(empty.Keys with { To = end }, [run]), new(empty.Keys with { From = end }, []) }.Where(static range => !range.Keys.IsEmpty);
+
     /// <returns>The run and the key behind it; null if no rows are left.</returns>
     private static (Run Run, byte[] End)? WriteNext(IStore others, RunTable table, byte[] from, long bytes, bool compresses)
     {
         using IStoreScan rows = others.ScanOnce(from, table.Keys.To);
         using var writer = new RunWriter(table, hasFilters: false, compresses);
-        bool hasRow = rows.MoveNext();
-        for (; hasRow && (writer.Bytes < bytes || KeyPrefix.Of(rows.Key) == writer.Last); hasRow = rows.MoveNext())
+        byte[]? end = null;
+        while (rows.MoveNext() && (end = writer.CutBefore(rows.Key, bytes)) is null)
         {
             writer.Add(rows.Key, rows.Value, isTombstone: false);
         }
 
-        return writer.Finish([]) is { } run ? (run, hasRow ? rows.Key.ToArray() : table.Keys.To) : null;
+        return writer.Finish([]) is { } run ? (run, end ?? table.Keys.To) : null;
     }
 }

@@ -3,10 +3,10 @@ using Marekvs.Abstractions.Storage;
 namespace Marekvs.Storage.RocksDb.Runs;
 
 /// <summary>Scans one layout, a range at a time. It takes over a reference to the layout.</summary>
-internal sealed class RunScan(RunLayout layout, IRunFiles files, KeyInterval bounds, bool reverse) : IStoreScan
+internal sealed class RunScan(RunLayout layout, IRunFiles files, Walk walk) : IStoreScan
 {
-    private int _nextRange = layout.RangeOf(KeyPrefix.Of(reverse ? bounds.To : bounds.From));
-    private int _rangesLeft = 1 + layout.RangeOf(KeyPrefix.Of(bounds.To)) - layout.RangeOf(KeyPrefix.Of(bounds.From));
+    private int _low = layout.Separators.PartOf(walk.Bounds.From);
+    private int _high = layout.Separators.PartBefore(walk.Bounds.To);
     private MergedCursor? _rows;
     private bool _isDisposed;
 
@@ -15,6 +15,8 @@ internal sealed class RunScan(RunLayout layout, IRunFiles files, KeyInterval bou
     public ReadOnlySpan<byte> Value => _rows!.Current!.Value;
 
     public long Skipped { get; private set; }
+
+    public bool HasStalled => walk.Budget is { HasStalled: true };
 
     public bool MoveNext()
     {
@@ -32,7 +34,8 @@ internal sealed class RunScan(RunLayout layout, IRunFiles files, KeyInterval bou
                 }
                 else
                 {
-                    return true;
+                    row.LoadValue();
+                    return !HasStalled;
                 }
             }
 
@@ -48,6 +51,7 @@ internal sealed class RunScan(RunLayout layout, IRunFiles files, KeyInterval bou
     {
         if (!_isDisposed)
         {
+            _rows?.Dispose();
             (_isDisposed, _rows) = (true, null);
             layout.Dispose();
         }
@@ -55,14 +59,13 @@ internal sealed class RunScan(RunLayout layout, IRunFiles files, KeyInterval bou
 
     private void OpenNextRange()
     {
-        if (_rangesLeft <= 0)
+        if (_low > _high || HasStalled)
         {
             Dispose();
             return;
         }
 
-        RunRange range = layout.Ranges[_nextRange];
-        _rows = new MergedCursor(range.Runs, range.Clip(bounds), reverse);
-        (_nextRange, _rangesLeft) = (_nextRange + (reverse ? -1 : 1), _rangesLeft - 1);
+        RunRange range = layout.Ranges[walk.Reverse ? _high-- : _low++];
+        _rows = new MergedCursor(range.Runs, walk with { Bounds = walk.Bounds.Intersect(range.Keys) });
     }
 }

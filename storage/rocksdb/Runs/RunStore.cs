@@ -4,7 +4,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Marekvs.Storage.RocksDb.Runs;
 
-/// <summary>Keeps the rows of one table in runs, and all others in another store. A batch is committed when that store has its
+/// <summary>Keeps the rows of some tables in runs, and all others in another store. A batch is committed when that store has its
 /// other rows and the new manifest. See ../DESIGN.md.</summary>
 internal sealed class RunStore : IStore
 {
@@ -22,18 +22,17 @@ internal sealed class RunStore : IStore
     private readonly Compactor _compactor;
     private readonly RunSettings _settings;
     private readonly ILogger _logger;
-    private readonly byte _tableByte;
     private bool _isIdle;
     private bool _isDisposed;
 
-    /// <summary>Takes over the other store, and the rows that it has of the table.</summary>
+    /// <summary>Takes over the other store, and the rows that it has of the tables.</summary>
     /// <exception cref="StorageException">The runs cannot be opened; the other store has been disposed.</exception>
-    public RunStore(IStore others, IRunFiles files, byte table, RunSettings settings, ILogger logger)
+    public RunStore(IStore others, IRunFiles files, LookupTables tables, RunSettings settings, ILogger logger)
     {
-        (_others, _tableByte, _settings, _logger) = (others, table, settings, logger);
+        (_others, _settings, _logger) = (others, settings, logger);
         try
         {
-            _table = new RunTable(others, files, table, logger);
+            _table = new RunTable(others, files, tables, logger);
             RunMigration.Complete(others, _table, settings, logger);
             _compactor = new Compactor(_table, settings, logger);
         }
@@ -62,7 +61,7 @@ internal sealed class RunStore : IStore
     public bool CanLoad => _others.CanLoad;
 
     /// <summary>Whether a store has been given runs, and cannot be read without them.</summary>
-    public static bool IsInUse(IStore others, byte table) => others.Get([table]) is not null;
+    public static bool IsInUse(IStore others, LookupTables tables) => others.Get([tables.First]) is not null;
 
     public byte[]? Get(ReadOnlySpan<byte> key)
     {
@@ -72,8 +71,7 @@ internal sealed class RunStore : IStore
         }
 
         using RunLayout layout = _table.Acquire();
-        TryGet(layout, key, mayWait: true, out byte[]? value);
-        return value;
+        return Get(layout, key, budget: null);
     }
 
     public bool TryGetAtOnce(ReadOnlySpan<byte> key, out byte[]? value)
@@ -84,7 +82,7 @@ internal sealed class RunStore : IStore
         }
 
         using RunLayout layout = _table.AcquireCommitted();
-        return TryGet(layout, key, mayWait: false, out value);
+        return TryGet(layout, key, out value);
     }
 
     /// <remarks>The first pass asks the disk for all blocks that the page cache lacks, so the waits of the second overlap.</remarks>
@@ -97,8 +95,8 @@ internal sealed class RunStore : IStore
 
         using RunLayout layout = _table.Acquire();
         byte[]?[] values = new byte[]?[keys.Count];
-        int[] missed = [.. Enumerable.Range(0, keys.Count).Where(i => !TryGet(layout, keys[i], mayWait: false, out values[i]))];
-        Array.ForEach(missed, i => TryGet(layout, keys[i], mayWait: true, out values[i]));
+        int[] missed = [.. Enumerable.Range(0, keys.Count).Where(i => !TryGet(layout, keys[i], out values[i]))];
+        Array.ForEach(missed, i => values[i] = Get(layout, keys[i], budget: null));
         return values;
     }
 
@@ -107,6 +105,10 @@ internal sealed class RunStore : IStore
 
     public IStoreScan ScanOnce(ReadOnlySpan<byte> from, ReadOnlySpan<byte> to) =>
         IsOutsideTable(from, to) ? _others.ScanOnce(from, to) : Open(from, to, reverse: false, (low, high) => _others.ScanOnce(low, high));
+
+    public IStoreScan? TryScanAtOnce(ReadOnlySpan<byte> from, ReadOnlySpan<byte> to, bool reverse) => IsInTable(from) && IsInTable(to)
+        ? new RunScan(_table.AcquireCommitted(), _table.Files, WalkOver(new KeyInterval(from.ToArray(), to.ToArray()), reverse, new ReadBudget()))
+        : null;
 
     public void Commit(WriteBatch batch) => Write(batch, _others.Commit);
 
@@ -167,16 +169,26 @@ internal sealed class RunStore : IStore
         }
     }
 
-    private bool IsInTable(ReadOnlySpan<byte> key) => key.StartsWith(_tableByte);
+    private bool IsInTable(ReadOnlySpan<byte> key) => key is [byte table, ..] && table >= _table.Tables.First && table <= _table.Tables.Last;
 
     private bool IsOutsideTable(ReadOnlySpan<byte> from, ReadOnlySpan<byte> to) =>
         from.SequenceCompareTo(_table.Keys.To) >= 0 || (!to.IsEmpty && to.SequenceCompareTo(_table.Keys.From) <= 0);
 
-    private bool TryGet(RunLayout layout, ReadOnlySpan<byte> key, bool mayWait, out byte[]? value)
+    private Walk WalkOver(KeyInterval keys, bool reverse, ReadBudget? budget) =>
+        new(keys, reverse, _table.GroupOf(keys.From) is [_, ..] group && keys.To.AsSpan().StartsWith(group) ? SectionIndex.HashOf(group) : null, budget);
+
+    private bool TryGet(RunLayout layout, ReadOnlySpan<byte> key, out byte[]? value)
+    {
+        var budget = new ReadBudget();
+        value = Get(layout, key, budget);
+        return !budget.HasStalled;
+    }
+
+    private byte[]? Get(RunLayout layout, ReadOnlySpan<byte> key, ReadBudget? budget)
     {
         try
         {
-            return layout.TryGet(key, mayWait, out value);
+            return layout.Get(key, budget);
         }
         catch (Exception e) when (RunFailure.Is(e))
         {
@@ -187,18 +199,18 @@ internal sealed class RunStore : IStore
     private IStoreScan Open(ReadOnlySpan<byte> from, ReadOnlySpan<byte> to, bool reverse, Func<byte[], byte[], IStoreScan> openOthers)
     {
         KeyInterval table = _table.Keys;
-        KeyInterval own = table.Intersect(new KeyInterval(from.ToArray(), to.IsEmpty ? table.To : to.ToArray()));
+        Walk own = WalkOver(table.Intersect(new KeyInterval(from.ToArray(), to.IsEmpty ? table.To : to.ToArray())), reverse, budget: null);
         (bool hasLower, bool hasUpper) = (from.SequenceCompareTo(table.From) < 0, to.IsEmpty || to.SequenceCompareTo(table.To) > 0);
         if (!hasLower && !hasUpper)
         {
-            return new RunScan(_table.Acquire(), _table.Files, own, reverse);
+            return new RunScan(_table.Acquire(), _table.Files, own);
         }
 
         // No commit may come between the parts of the snapshot.
         lock (_table.Changing)
         {
             List<IStoreScan> scans = hasLower ? [openOthers(from.ToArray(), table.From)] : [];
-            scans.Add(new RunScan(_table.AcquireCommitted(), _table.Files, own, reverse));
+            scans.Add(new RunScan(_table.AcquireCommitted(), _table.Files, own));
             scans.AddRange(hasUpper ? [openOthers(table.To, to.ToArray())] : []);
             return new ChainedScan(reverse ? [.. Enumerable.Reverse(scans)] : scans);
         }
@@ -229,7 +241,7 @@ internal sealed class RunStore : IStore
         OutOfMemoryGuard.Run(_compactor.Start);
     }
 
-    /// <summary>Writes a run for each part that concerns the table, in parallel.</summary>
+    /// <summary>Writes a run for each part that concerns the tables, in parallel.</summary>
     private Run[] WriteRuns(IReadOnlyList<WriteBatch> parts)
     {
         Task<Run?>[] writes = [.. parts.Select(part => new Task<Run?>(() => WriteRun(part)))];
@@ -280,9 +292,9 @@ internal sealed class RunStore : IStore
     {
         var instead = new WriteBatch();
         instead.Put(_table.ManifestKey, manifest);
-        WriteBatch last = batch.Parts[^1].Replace(_tableByte, instead);
+        WriteBatch last = batch.Parts[^1].Replace(_table.Tables, instead);
         last.Watermark = batch.Watermark;
-        return WriteBatch.Join([.. batch.Parts.SkipLast(1).Select(part => part.Replace(_tableByte, instead: null)).Where(static part => part.Count > 0), last]);
+        return WriteBatch.Join([.. batch.Parts.SkipLast(1).Select(part => part.Replace(_table.Tables, instead: null)).Where(static part => part.Count > 0), last]);
     }
 
     private void WriteOthers(Action write)

@@ -22,11 +22,12 @@ internal sealed class RunTable : IDisposable
     private volatile bool _isDisposed;
 
     /// <summary>Opens the runs of the manifest, and deletes all other files.</summary>
-    public RunTable(IStore others, IRunFiles files, byte table, ILogger logger)
+    public RunTable(IStore others, IRunFiles files, LookupTables tables, ILogger logger)
     {
-        (_others, Files, Keys, _logger) = (others, files, KeyInterval.OfTable(table), logger);
+        (_others, Files, Tables, _logger) = (others, files, tables, logger);
+        Keys = new KeyInterval([tables.First], KeyInterval.EndOfPrefix([tables.Last]));
         long[] found = files.List();
-        _current = others.Get(ManifestKey) is { } manifest ? RunLayout.Open(manifest, files, Memory) : RunLayout.CreateEmpty();
+        _current = others.Get(ManifestKey) is { } manifest ? RunLayout.Open(manifest, files, Memory) : RunLayout.CreateEmpty(Keys);
         _lastId = found.DefaultIfEmpty().Max();
         foreach (long id in found.Except(_current.Runs.Select(static run => run.Id)))
         {
@@ -36,6 +37,8 @@ internal sealed class RunTable : IDisposable
 
     /// <summary>Held to change the layout, and to write to the other store.</summary>
     public Lock Changing { get; } = new();
+
+    public LookupTables Tables { get; }
 
     /// <summary>The keys whose rows are in runs. In the other store the first of them holds the manifest.</summary>
     public KeyInterval Keys { get; }
@@ -53,6 +56,9 @@ internal sealed class RunTable : IDisposable
     public long ObsoleteBytes => Volatile.Read(ref _obsoleteBytes);
 
     public long LastId => Volatile.Read(ref _lastId);
+
+    /// <summary>What the keys of a key's group begin with; empty if it has none.</summary>
+    public ReadOnlySpan<byte> GroupOf(ReadOnlySpan<byte> key) => key.Length >= Tables.GroupBytes && key.StartsWith(Tables.Last) ? key[..Tables.GroupBytes] : [];
 
     public long TakeId() => Interlocked.Increment(ref _lastId);
 

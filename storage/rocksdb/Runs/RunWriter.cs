@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using System.Runtime.InteropServices;
 using Marekvs.Abstractions.Crdt;
 
@@ -9,50 +10,61 @@ internal sealed class RunWriter(RunTable table, bool hasFilters, bool compresses
     private const int BlockBytes = 4096;
     private const int SectionBytes = 128 * BlockBytes;
     private const int WriteBytes = 64 * 1024;
+    private const int InlineValueBytesMax = 16 * 1024;
+
+    /// <summary>The bounds of a run stay in memory, so they are rounded outwards to this length.</summary>
+    private const int BoundBytesMax = 64;
 
     /// <summary>A long run is synced on the way, so that the journal's syncs never queue behind much of it.</summary>
     private const long SyncBytes = 16 * 1024 * 1024;
 
-    /// <summary>After a block that did not compress, so many are not tried.</summary>
-    private const int PlainBlocks = 7;
+    /// <summary>After a frame that did not compress, so many are not tried.</summary>
+    private const int PlainFrames = 7;
 
     private readonly long _id = table.TakeId();
     private readonly RecordWriter _block = new(BlockBytes);
     private readonly RecordWriter _output = new(WriteBytes + (4 * BlockBytes), kept: 4 * WriteBytes);
-    private readonly List<(UInt128 First, int End)> _blocks = [];
+    private readonly List<BlockPlace> _blocks = [];
+    private readonly List<byte[]> _blockSeparators = [];
     private readonly List<ulong> _hashes = [];
     private readonly List<Section> _sections = [];
+    private readonly List<byte[]> _sectionSeparators = [];
     private IRunFile? _file;
-    private UInt128 _blockFirst;
+    private byte[] _firstKey = [];
+    private BlockRow _lastRow;
     private long _sectionAt;
     private long _written;
     private long _synced;
+    private long _rows;
     private long _tombstones;
-    private int _plainBlocks;
-
-    public long Rows { get; private set; }
+    private int _plainFrames;
 
     /// <summary>The length of the finished frames.</summary>
-    public long Bytes => _written + _output.Length;
+    private long Bytes => _written + _output.Length;
 
-    /// <summary>The prefix of the last key.</summary>
-    public UInt128 Last { get; private set; }
+    private ReadOnlySpan<byte> LastKey => _lastRow.KeyIn(_block.Written);
+
+    /// <summary>Where the next range begins if this run has enough bytes, and a key comes next; otherwise null.</summary>
+    public byte[]? CutBefore(ReadOnlySpan<byte> key, long bytes) => _rows > 0 && Bytes > bytes ? Separators.Between(LastKey, key) : null;
 
     public void Add(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, bool isTombstone)
     {
-        if (_block.Length > 0 && (long)_block.Length + key.Length + value.Length > BlockBytes)
+        if (_rows++ == 0)
         {
-            EndBlock();
+            _firstKey = key[..Math.Min(key.Length, BoundBytesMax)].ToArray();
+        }
+        else if (_lastRow.Form == RowForm.Reference || (long)_block.Length + key.Length + value.Length > BlockBytes)
+        {
+            EndBlock(Separators.Between(LastKey, key));
         }
 
-        Last = KeyPrefix.Of(key);
-        _blockFirst = _block.Length == 0 ? Last : _blockFirst;
-        BlockRow.Write(_block, key, value, isTombstone);
-        (Rows, _tombstones) = (Rows + 1, _tombstones + (isTombstone ? 1 : 0));
         if (hasFilters)
         {
-            _hashes.Add(SectionIndex.HashOf(key));
+            AddToFilter(key);
         }
+
+        _tombstones += isTombstone ? 1 : 0;
+        _lastRow = value.Length > InlineValueBytesMax ? WriteApart(key, value) : BlockRow.Write(_block, key, value, isTombstone ? RowForm.Tombstone : RowForm.Inline);
     }
 
     /// <summary>Completes and syncs the file, but not its name.</summary>
@@ -60,19 +72,20 @@ internal sealed class RunWriter(RunTable table, bool hasFilters, bool compresses
     /// <returns>The run, with one reference for the caller; null if it would say nothing.</returns>
     public Run? Finish(KeyInterval[] deleted)
     {
-        if (Rows > 0)
+        var keys = new KeyInterval([], []);
+        if (_rows > 0)
         {
-            EndBlock();
-            EndSection();
+            keys = new KeyInterval(_firstKey, LastKey.Length < BoundBytesMax ? [.. LastKey, 0] : KeyInterval.EndOfPrefix(LastKey[..BoundBytesMax]));
+            EndBlock(separator: null);
         }
         else if (deleted.Length == 0)
         {
             return null;
         }
 
-        var footer = new RunFooter(Rows, _tombstones, hasFilters, Last, [.. _sections], deleted);
+        var footer = new RunFooter(_rows, _tombstones, hasFilters, keys, Separators.Encode(_sectionSeparators), [.. _sections], deleted);
         footer.Write(_block);
-        WriteFrame(compress: false);
+        WriteBlock(mayCompress: false);
         WriteOutput().Sync();
         var run = new Run(_id, _file!, _written, footer, table.Memory);
         _file = null;
@@ -88,14 +101,35 @@ internal sealed class RunWriter(RunTable table, bool hasFilters, bool compresses
         }
     }
 
-    private void EndBlock()
+    private void AddToFilter(ReadOnlySpan<byte> key)
     {
-        bool isTried = compresses && _plainBlocks-- <= 0;
-        _plainBlocks = !WriteFrame(isTried) && isTried ? PlainBlocks : Math.Max(0, _plainBlocks);
-        _blocks.Add((_blockFirst, (int)(Bytes - _sectionAt)));
-        if (Bytes - _sectionAt >= SectionBytes || _blocks.Count == SectionBytes / BlockBytes)
+        _hashes.Add(SectionIndex.HashOf(key));
+        if (table.GroupOf(key) is [_, ..] group && (_block.Length == 0 || !LastKey.StartsWith(group)))
+        {
+            _hashes.Add(SectionIndex.HashOf(group));
+        }
+    }
+
+    private BlockRow WriteApart(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
+    {
+        Span<byte> reference = stackalloc byte[BlockRow.ReferenceBytes];
+        BinaryPrimitives.WriteInt64LittleEndian(reference, Bytes);
+        BinaryPrimitives.WriteInt32LittleEndian(reference[sizeof(long)..], WriteFrame(value, mayCompress: true));
+        return BlockRow.Write(_block, key, reference, RowForm.Reference);
+    }
+
+    /// <param name="separator">That of the next block; null after the last.</param>
+    private void EndBlock(byte[]? separator)
+    {
+        _blocks.Add(new BlockPlace((int)(Bytes - _sectionAt), WriteBlock(mayCompress: true)));
+        if (separator is not null && Bytes - _sectionAt < SectionBytes && _blocks.Count < SectionBytes / BlockBytes)
+        {
+            _blockSeparators.Add(separator);
+        }
+        else
         {
             EndSection();
+            _sectionSeparators.AddRange(separator is null ? [] : [separator]);
         }
 
         if (_output.Length >= WriteBytes && WriteOutput() is var file && _written - _synced >= SyncBytes)
@@ -107,25 +141,28 @@ internal sealed class RunWriter(RunTable table, bool hasFilters, bool compresses
 
     private void EndSection()
     {
-        if (_blocks.Count == 0)
-        {
-            return;
-        }
-
-        long indexAt = Bytes;
-        SectionIndex.Write(_block, CollectionsMarshal.AsSpan(_blocks), CollectionsMarshal.AsSpan(_hashes));
-        WriteFrame(compress: false);
-        _sections.Add(new Section(_blocks[0].First, _sectionAt, (int)(indexAt - _sectionAt), (int)(Bytes - indexAt)));
+        SectionIndex.Write(_block, _blockSeparators, CollectionsMarshal.AsSpan(_blocks), CollectionsMarshal.AsSpan(_hashes));
+        _sections.Add(new Section(_sectionAt, (int)(Bytes - _sectionAt), WriteBlock(mayCompress: false)));
         _sectionAt = Bytes;
         _blocks.Clear();
+        _blockSeparators.Clear();
         _hashes.Clear();
     }
 
-    private bool WriteFrame(bool compress)
+    private int WriteBlock(bool mayCompress)
     {
-        bool isCompressed = Frame.Write(_output, _block.Written, Frame.SeedOf(_id, Bytes), compress);
+        int length = WriteFrame(_block.Written, mayCompress);
         _block.Clear();
-        return isCompressed;
+        return length;
+    }
+
+    /// <returns>The length of the frame.</returns>
+    private int WriteFrame(ReadOnlySpan<byte> content, bool mayCompress)
+    {
+        (int start, bool isTried) = (_output.Length, mayCompress && compresses && _plainFrames-- <= 0);
+        bool isCompressed = Frame.Write(_output, content, Frame.SeedOf(_id, Bytes), isTried);
+        _plainFrames = isTried && !isCompressed ? PlainFrames : Math.Max(0, _plainFrames);
+        return _output.Length - start;
     }
 
     private IRunFile WriteOutput()

@@ -12,11 +12,16 @@ internal sealed class RowModel(Random random, int keys)
         [0] = ImmutableSortedDictionary.Create<byte[], byte[]>(ByteOrder.Instance),
     };
 
-    /// <summary>A key of the table with runs, in one of two spaces. Some share their first 16 bytes.</summary>
+    /// <summary>A key of the tables with runs, in one of two spaces. A fifth are in a few groups, and half of those have a long common start.</summary>
     public static byte[] KeyOf(int number)
     {
-        byte[] key = [SimulatedDisk.Table, 0, (byte)(number % 7 == 0 ? 1 : 0), .. new byte[8], .. "name:"u8, (byte)number, (byte)(number >> 8)];
-        BinaryPrimitives.WriteUInt64BigEndian(key.AsSpan(3), (ulong)(number % 5 == 0 ? 5 : number) * 0x9E3779B97F4A7C15);
+        bool isGrouped = number % 5 == 0;
+        byte[] key =
+        [
+            (byte)(SimulatedDisk.Table + (isGrouped ? 1 : 0)), 0, (byte)(number % 7 == 0 ? 1 : 0), .. new byte[8],
+            .. Enumerable.Repeat(byte.MaxValue, number % 10 == 0 ? 70 : 5), (byte)number, (byte)(number >> 8),
+        ];
+        BinaryPrimitives.WriteUInt64BigEndian(key.AsSpan(3), (ulong)(isGrouped ? number % 35 : number) * 0x9E3779B97F4A7C15);
         return key;
     }
 
@@ -44,13 +49,21 @@ internal sealed class RowModel(Random random, int keys)
         ImmutableSortedDictionary<byte[], byte[]> rows = _states[store.Watermark];
         AssertScan(rows, store.Scan([], []));
         (byte[] from, byte[] to, bool reverse) = (KeyOf(choices.Next(keys)), KeyOf(choices.Next(keys)), choices.Next(2) == 0);
-        var inside = rows.Where(row => ByteOrder.Instance.Compare(row.Key, from) >= 0 && ByteOrder.Instance.Compare(row.Key, to) < 0);
-        AssertScan(reverse ? inside.Reverse() : inside, store.Scan(from, to, reverse));
+        AssertScan(Between(rows, from, to, reverse), store.Scan(from, to, reverse));
+        byte[] group = KeyOf(5 * choices.Next(keys))[..SimulatedDisk.GroupBytes];
+        (from, to) = (group, [.. group, .. Enumerable.Repeat(byte.MaxValue, 80)]);
+        AssertScan(Between(rows, from, to, reverse), store.TryScanAtOnce(from, to, reverse)!);
         byte[][] wanted = [.. Enumerable.Range(0, 20).Select(_ => KeyOf(choices.Next(keys)))];
         foreach ((byte[] key, byte[]? value) in wanted.Zip(store.MultiGet(wanted)))
         {
             Assert.IsTrue(rows.TryGetValue(key, out byte[]? expected) ? value?.SequenceEqual(expected) : value is null, Convert.ToHexString(key));
         }
+    }
+
+    private static IEnumerable<KeyValuePair<byte[], byte[]>> Between(ImmutableSortedDictionary<byte[], byte[]> rows, byte[] from, byte[] to, bool reverse)
+    {
+        var inside = rows.Where(row => ByteOrder.Instance.Compare(row.Key, from) >= 0 && ByteOrder.Instance.Compare(row.Key, to) < 0);
+        return reverse ? inside.Reverse() : inside;
     }
 
     private static void AssertScan(IEnumerable<KeyValuePair<byte[], byte[]>> rows, IStoreScan scan)
@@ -59,7 +72,7 @@ internal sealed class RowModel(Random random, int keys)
         {
             foreach ((byte[] key, byte[] value) in rows)
             {
-                if (!scan.MoveNext() || !scan.Key.SequenceEqual(key) || !scan.Value.SequenceEqual(value))
+                if (scan.MoveNext() ? !scan.Key.SequenceEqual(key) || !scan.Value.SequenceEqual(value) : !scan.HasStalled)
                 {
                     Assert.Fail($"the scan lacks {Convert.ToHexString(key)} with its value");
                 }
@@ -71,11 +84,11 @@ internal sealed class RowModel(Random random, int keys)
 
     private void Add(WriteBatch batch, ImmutableSortedDictionary<byte[], byte[]>.Builder rows)
     {
-        byte[] key = random.Next(20) > 0 ? KeyOf(random.Next(keys)) : [(byte)(SimulatedDisk.Table + (random.Next(2) == 0 ? 1 : -1)), (byte)random.Next(9)];
+        byte[] key = random.Next(20) > 0 ? KeyOf(random.Next(keys)) : [(byte)(SimulatedDisk.Table + (random.Next(2) == 0 ? 2 : -1)), (byte)random.Next(9)];
         int choice = random.Next(2000);
         if (choice < 1700)
         {
-            byte[] value = rows[key] = new byte[random.Next(100) == 0 ? 6000 : random.Next(200)];
+            byte[] value = rows[key] = new byte[random.Next(300) switch { 0 => 17_000, 1 or 2 => 6000, _ => random.Next(200) }];
             random.NextBytes(value.AsSpan(0, value.Length / 2));
             batch.Put(key, value);
         }

@@ -13,7 +13,7 @@ public sealed class RunProvider : IStorageProvider
 
     public IReadOnlyList<ProviderSetting> Settings => _provider.Settings;
 
-    public IStore Open(StorageContext context) => _provider.Open(context with { LookupTable = 0 });
+    public IStore Open(StorageContext context) => _provider.Open(context with { LookupTables = new LookupTables(0, 0, groupBytes: 2) });
 }
 
 [TestClass]

@@ -66,6 +66,54 @@ public sealed class RunStoreTests
     }
 
     [TestMethod]
+    public void Scan_OfAGroupThatNewerRunsLack_ReadsOnlyTheOldest()
+    {
+        using RunStore store = _disk.OpenStore();
+        store.Commit(Batch([5, 40, 75], isDelete: false));
+        Array.ForEach([10, 15], number => store.Commit(Batch([1, number, 35], isDelete: false)));
+        byte[] group = RowModel.KeyOf(5)[..SimulatedDisk.GroupBytes];
+        int count()
+        {
+            using IStoreScan scan = store.Scan(group, [.. group, .. Enumerable.Repeat(byte.MaxValue, 80)]);
+            return Enumerable.Range(0, 9).Count(_ => scan.MoveNext());
+        }
+
+        Assert.AreEqual(3, count());
+        long before = _disk.Reads;
+        Assert.AreEqual((3, before + 1), (count(), _disk.Reads));
+    }
+
+    [TestMethod]
+    public void ScanAtOnce_OfRowsThatAreNotCachedOrMany_StallsWithoutWaiting()
+    {
+        using RunStore store = Fill(rounds: 1);
+        _disk.Reading = static () => Assert.Fail("it has waited");
+        foreach (bool isCached in new[] { true, false })
+        {
+            (_disk.IsCached, int rows) = (isCached, 0);
+            using IStoreScan scan = store.TryScanAtOnce([SimulatedDisk.Table], [SimulatedDisk.Table + 1], reverse: false)!;
+            while (scan.MoveNext())
+            {
+                rows++;
+            }
+
+            Assert.IsTrue(scan.HasStalled);
+            Assert.IsInRange(isCached ? 100 : 0, isCached ? Keys / 4 : 0, rows);
+        }
+    }
+
+    [TestMethod]
+    public void Get_AmongKeysWithALongCommonStart_ReadsOneBlock()
+    {
+        using RunStore store = _disk.OpenStore();
+        store.Commit(Batch(Enumerable.Range(0, 900).Select(static number => 70 * number), isDelete: false));
+        store.Get(RowModel.KeyOf(0));
+        long before = _disk.Reads;
+        Assert.IsNotNull(store.Get(RowModel.KeyOf(70 * 450)));
+        Assert.AreEqual(before + 1, _disk.Reads);
+    }
+
+    [TestMethod]
     public void Get_WhileTheOtherStoreShowsABatch_ShowsItToo()
     {
         using RunStore store = _disk.OpenStore();
@@ -80,7 +128,7 @@ public sealed class RunStoreTests
     public void Overwrites_ManyTimes_TakeBoundedSpaceAndWrites()
     {
         const int Rounds = 6;
-        const long RowBytes = ValueBytes + 20;
+        const long RowBytes = ValueBytes + 27;
         using RunStore store = Fill(Rounds);
         Assert.IsLessThan(Keys * RowBytes * 3 / 2, _disk.UsedBytes);
         Assert.IsLessThan(6 * Rounds * Keys * RowBytes, _disk.WrittenBytes);
@@ -94,7 +142,11 @@ public sealed class RunStoreTests
         using RunStore store = Fill(rounds: 1);
         long before = _disk.UsedBytes;
         WriteBatch deletes = Batch(Enumerable.Range(0, Keys).Where(number => !asRange && number % 7 != 0), isDelete: true);
-        deletes.DeleteRange([SimulatedDisk.Table, 0, 0], [SimulatedDisk.Table, 0, asRange ? (byte)1 : (byte)0]);
+        foreach (byte table in new byte[] { SimulatedDisk.Table, SimulatedDisk.Table + 1 })
+        {
+            deletes.DeleteRange([table, 0, 0], [table, 0, asRange ? (byte)1 : (byte)0]);
+        }
+
         store.Commit(deletes);
         store.ReclaimDeleted();
         Assert.IsLessThan(before / 5, _disk.UsedBytes);
@@ -110,12 +162,11 @@ public sealed class RunStoreTests
         batch.Put([SimulatedDisk.Table, 1], "ab"u8);
         batch.Delete([SimulatedDisk.Table, 2]);
         store.Commit(batch);
-        const string Block = "42E65A8C00000000" + "020310016162" + "02001002";
-        const string Index = "727AB99600000000" + "0100000000000000" + "00000000" + "12000000" + "80200280200800A8";
-        const string Footer = "9A329C5B00000000" + "020101" + "808080808080808080808080808080808220" + "01" + "808080808080808080808080808080808120" + "1220" +
-            "01" + "021007" + "021008";
+        const string Block = "AF3573FF00000000" + "020410016162" + "02001002";
+        const string Index = "526A90D700000000" + "0000000000000000" + "0000000012000000" + "80200280200800A8";
+        const string Footer = "5EB08E7A00000000" + "020101" + "021001" + "03100200" + "08" + "0000000000000000" + "01" + "1220" + "01" + "021007" + "021008";
         Assert.AreEqual(Block + Index + Footer, Convert.ToHexString(_disk.BytesOf(_disk.List().Single())));
-        Assert.AreEqual("01" + "0102326B" + "01000102", Convert.ToHexString(_disk.Others.Get([SimulatedDisk.Table])!));
+        Assert.AreEqual("02" + "01023257" + "01" + "01100112" + "0102", Convert.ToHexString(_disk.Others.Get([SimulatedDisk.Table])!));
     }
 
     /// <summary>Writes every key once in each round, in 40 batches.</summary>

@@ -8,7 +8,10 @@ namespace Marekvs.Storage.Tests.Runs;
 /// <summary>Run files and the other store in memory. It knows what a power loss would leave of them, and can be full.</summary>
 internal sealed class SimulatedDisk(SortedStore? others = null) : IRunFiles
 {
+    /// <summary>The first of the two tables with runs.</summary>
     public const byte Table = 0x10;
+
+    public const int GroupBytes = 11;
 
     private readonly Lock _lock = new();
     private readonly SortedStore _others = others ?? new SortedStore();
@@ -45,8 +48,8 @@ internal sealed class SimulatedDisk(SortedStore? others = null) : IRunFiles
 
     public long FreeBytes => HidesCapacity ? long.MaxValue : Capacity - UsedBytes;
 
-    public RunStore OpenStore(int threads = 0, long rangeBytes = 16 * 1024) =>
-        new(new OtherStore(this), this, Table, new RunSettings(threads, Compresses: true, new MergePolicy(rangeBytes)), NullLogger.Instance);
+    public RunStore OpenStore(int threads = 0, long rangeBytes = 16 * 1024) => new(
+        new OtherStore(this), this, new LookupTables(Table, Table + 1, GroupBytes), new RunSettings(threads, Compresses: true, new MergePolicy(rangeBytes)), NullLogger.Instance);
 
     /// <summary>One of the states that a power loss could leave now.</summary>
     public SimulatedDisk CutPower(Random random)
