@@ -22,8 +22,11 @@ internal sealed record Merge(RunRange Inputs, bool IsFull, int Pieces = 1)
             rows.MoveNext();
             do
             {
-                using var writer = new RunWriter(table, hasFilters: !IsFull, compresses && IsFull);
-                Copy(rows, writer, outputs.Count + 1 < Pieces ? Inputs.Bytes / Pieces : long.MaxValue, cancellation);
+                using var writer = new RunWriter(table, hasFilters: !IsFull, compresses && IsFull)
+                {
+                    TargetBytes = outputs.Count + 1 < Pieces ? Inputs.Bytes / Pieces : long.MaxValue,
+                };
+                Copy(rows, writer, cancellation);
                 outputs.AddRange(writer.Finish(IsFull ? [] : rows.Deleted) is { } run ? [run] : []);
             }
             while (rows.Current is not null);
@@ -37,10 +40,9 @@ internal sealed record Merge(RunRange Inputs, bool IsFull, int Pieces = 1)
         table.Replace([.. outputs], range => Apply(range, outputs));
     }
 
-    /// <summary>Stops after some bytes, but never between two keys with one prefix.</summary>
-    private void Copy(MergedCursor rows, RunWriter writer, long bytes, CancellationToken cancellation)
+    private void Copy(MergedCursor rows, RunWriter writer, CancellationToken cancellation)
     {
-        for (RunCursor? row = rows.Current; row is not null && (writer.Bytes <= bytes || row.Prefix == writer.Last); row = rows.MoveNext())
+        for (RunCursor? row = rows.Current; row is not null && !writer.EndsBefore(row.Key); row = rows.MoveNext())
         {
             cancellation.ThrowIfCancellationRequested();
             if (!(IsFull && row.IsTombstone))

@@ -7,6 +7,7 @@ namespace Marekvs.Storage.RocksDb.Runs;
 internal sealed class Run(long id, IRunFile file, long bytes, RunFooter footer, IndexMemory memory)
 {
     private readonly byte[]?[] _indexes = new byte[]?[footer.Sections.Length];
+    private readonly UInt128[] _firsts = Array.ConvertAll(footer.Sections, static section => section.First);
     private int _references = 1;
 
     public long Id => id;
@@ -60,16 +61,7 @@ internal sealed class Run(long id, IRunFile file, long bytes, RunFooter footer, 
         first <= last && HasRowsIn(first, last) ? footer.Sections[LastSectionThrough(last)].End - footer.Sections[LastSectionThrough(first)].Start : 0;
 
     /// <summary>The last section that does not begin above a prefix, or the first.</summary>
-    public int LastSectionThrough(UInt128 prefix)
-    {
-        (Section[] sections, int last) = (footer.Sections, 0);
-        for (int left = sections.Length; left > 1; left -= left >> 1)
-        {
-            last += sections[last + (left >> 1)].First <= prefix ? left >> 1 : 0;
-        }
-
-        return last;
-    }
+    public int LastSectionThrough(UInt128 prefix) => Ascending.LastThrough(_firsts, prefix);
 
     public LookupResult Find(ref Lookup lookup)
     {

@@ -11,6 +11,7 @@ internal sealed class RunLayout : IDisposable
 {
     private const byte Version = 1;
 
+    private readonly UInt128[] _firsts;
     private int _references = 1;
 
     /// <param name="ranges">In order. Neighbours without runs become one; a range with runs must never widen.</param>
@@ -30,6 +31,7 @@ internal sealed class RunLayout : IDisposable
         }
 
         Ranges = [.. joined];
+        _firsts = Array.ConvertAll(Ranges, static range => range.First);
         Runs = [.. Ranges.SelectMany(static range => range.Runs).Distinct()];
         Bytes = Runs.Sum(static run => run.Bytes);
         Array.ForEach(Runs, static run => run.Retain());
@@ -107,16 +109,7 @@ internal sealed class RunLayout : IDisposable
     }
 
     /// <summary>The index of the range that has a prefix.</summary>
-    public int RangeOf(UInt128 prefix)
-    {
-        int last = 0;
-        for (int left = Ranges.Length; left > 1; left -= left >> 1)
-        {
-            last += Ranges[last + (left >> 1)].First <= prefix ? left >> 1 : 0;
-        }
-
-        return last;
-    }
+    public int RangeOf(UInt128 prefix) => Ascending.LastThrough(_firsts, prefix);
 
     /// <returns>False if the disk has been asked, and the lookup may not wait.</returns>
     public bool TryGet(ReadOnlySpan<byte> key, bool mayWait, out byte[]? value)

@@ -38,9 +38,9 @@ internal static class RunMigration
     private static (Run Run, byte[] End)? WriteNext(IStore others, RunTable table, byte[] from, long bytes, bool compresses)
     {
         using IStoreScan rows = others.ScanOnce(from, table.Keys.To);
-        using var writer = new RunWriter(table, hasFilters: false, compresses);
+        using var writer = new RunWriter(table, hasFilters: false, compresses) { TargetBytes = bytes };
         bool hasRow = rows.MoveNext();
-        for (; hasRow && (writer.Bytes < bytes || KeyPrefix.Of(rows.Key) == writer.Last); hasRow = rows.MoveNext())
+        for (; hasRow && !writer.EndsBefore(rows.Key); hasRow = rows.MoveNext())
         {
             writer.Add(rows.Key, rows.Value, isTombstone: false);
         }

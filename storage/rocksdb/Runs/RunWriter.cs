@@ -24,19 +24,22 @@ internal sealed class RunWriter(RunTable table, bool hasFilters, bool compresses
     private readonly List<Section> _sections = [];
     private IRunFile? _file;
     private UInt128 _blockFirst;
+    private UInt128 _last;
     private long _sectionAt;
     private long _written;
     private long _synced;
+    private long _rows;
     private long _tombstones;
     private int _plainBlocks;
 
-    public long Rows { get; private set; }
+    /// <summary>The length after which <see cref="EndsBefore"/> cuts the run.</summary>
+    public long TargetBytes { get; init; } = long.MaxValue;
 
     /// <summary>The length of the finished frames.</summary>
-    public long Bytes => _written + _output.Length;
+    private long Bytes => _written + _output.Length;
 
-    /// <summary>The prefix of the last key.</summary>
-    public UInt128 Last { get; private set; }
+    /// <summary>Whether a key belongs into the next run. Keys with one prefix stay together, because a range cannot divide them.</summary>
+    public bool EndsBefore(ReadOnlySpan<byte> key) => Bytes > TargetBytes && KeyPrefix.Of(key) != _last;
 
     public void Add(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, bool isTombstone)
     {
@@ -45,10 +48,10 @@ internal sealed class RunWriter(RunTable table, bool hasFilters, bool compresses
             EndBlock();
         }
 
-        Last = KeyPrefix.Of(key);
-        _blockFirst = _block.Length == 0 ? Last : _blockFirst;
+        _last = KeyPrefix.Of(key);
+        _blockFirst = _block.Length == 0 ? _last : _blockFirst;
         BlockRow.Write(_block, key, value, isTombstone);
-        (Rows, _tombstones) = (Rows + 1, _tombstones + (isTombstone ? 1 : 0));
+        (_rows, _tombstones) = (_rows + 1, _tombstones + (isTombstone ? 1 : 0));
         if (hasFilters)
         {
             _hashes.Add(SectionIndex.HashOf(key));
@@ -60,7 +63,7 @@ internal sealed class RunWriter(RunTable table, bool hasFilters, bool compresses
     /// <returns>The run, with one reference for the caller; null if it would say nothing.</returns>
     public Run? Finish(KeyInterval[] deleted)
     {
-        if (Rows > 0)
+        if (_rows > 0)
         {
             EndBlock();
             EndSection();
@@ -70,7 +73,7 @@ internal sealed class RunWriter(RunTable table, bool hasFilters, bool compresses
             return null;
         }
 
-        var footer = new RunFooter(Rows, _tombstones, hasFilters, Last, [.. _sections], deleted);
+        var footer = new RunFooter(_rows, _tombstones, hasFilters, _last, [.. _sections], deleted);
         footer.Write(_block);
         WriteFrame(compress: false);
         WriteOutput().Sync();

@@ -66,16 +66,7 @@ internal readonly ref struct SectionIndex
     public uint FenceOf(UInt128 prefix) => prefix <= _first ? 0 : uint.CreateSaturating((prefix - _first) >> _shift);
 
     /// <summary>The last block whose fence is not above another.</summary>
-    public int LastThrough(uint fence)
-    {
-        int last = 0;
-        for (int left = Fences.Length; left > 1; left -= left >> 1)
-        {
-            last += Fences[last + (left >> 1)] <= fence ? left >> 1 : 0;
-        }
-
-        return last;
-    }
+    public int LastThrough(uint fence) => Ascending.LastThrough(Fences, fence);
 
     /// <summary>Where the frame of a block lies within the section.</summary>
     public (int Start, int Length) FrameOf(int block)
