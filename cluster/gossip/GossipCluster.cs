@@ -32,7 +32,7 @@ internal sealed class GossipCluster : ICluster, IMessageRelay, ICommandRouter, I
     public GossipCluster(ClusterContext context, GossipSettings settings)
     {
         (_context, _settings) = (context, settings);
-        if (settings.Keeps == Keeping.All && !context.Replica.Holdings.Held.IsAll)
+        if (settings.Keeps == Keeping.All && !context.Replica.Holdings.Held.Union(context.Replica.Holdings.Discarded).IsAll)
         {
             throw new ClusterException(
                 "This data directory has only some of the partitions, but full replication is configured: set MAREKVS_PARTIAL=true " +

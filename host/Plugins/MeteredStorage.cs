@@ -55,6 +55,8 @@ internal sealed class MeteredStore(IStore inner, StoreObservers meters) : IStore
 
     public IStoreScan ScanOnce(ReadOnlySpan<byte> from, ReadOnlySpan<byte> to) => Open(from, to, reverse: false, isOnce: true);
 
+    public IReadOnlyList<(byte[] From, byte[] To)> FindDamage() => inner.FindDamage();
+
     public void Commit(WriteBatch batch) => Write(batch, inner.Commit);
 
     public void Load(WriteBatch batch) => Write(batch, inner.Load);

@@ -93,6 +93,10 @@ internal static class StatusFacts
             s => s.Keyspace.ScrubSkipped, "persistence"),
         Counter("store.digestMismatches", "digest_mismatches", "Digests that did not match their records.",
             s => s.Keyspace.DigestMismatches, "persistence"),
+        new("store.damagedPartitions", "damaged_partitions", "Partitions with keys that the store cannot read.", s => s.Keyspace.DamagedPartitions)
+        {
+            Section = "persistence",
+        },
 
         new("clients.connected", "clients", "Connections.", s => s.Clients.Count),
         new("clients.max", "clients_max", "Maximum number of connections.", s => s.Clients.Settings.MaxClients),

@@ -177,8 +177,9 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         _copies = new KeyCopies(
             _data, _context, journal, _reader, chunks, _tombstones, _changes, _copyStamps, _notifications.Peers, overtaken, applyLock);
         var partitions = new PartitionSweeper(_data, _context, _remembered.Held, _reader, _tombstones, _changes, new SweepPace(_data, journal));
+        var damage = new StoreDamage(store, logger);
         _holdings = new PartitionHoldings(
-            _data, _context, journal, _remembered.Held, cursors, _copyStamps, partitions, applyLock);
+            _data, _context, journal, _remembered.Held, cursors, _copyStamps, partitions, damage, locks, applyLock);
         _incarnations = new Incarnations(_context, locks, journal, _remembered.Starts, _copyStamps);
         EngineCall newInlineCall() => new(_data, _context, _reader, _tombstones, _notifications, _refusals, locks, random)
         {
@@ -202,7 +203,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         _loader = new BulkLoader(
             _data, _context, store, journal, _tombstones, _rounds, _exchange,
             () => Backup.Retained != long.MaxValue || _data.HasReplicas, applyLock);
-        _whenFailed = Task.WhenAny(journal.WhenFailed, _rounds.WhenStoreFailed);
+        _whenFailed = Task.WhenAny(journal.WhenFailed, _rounds.WhenStoreFailed, _holdings.WhenRestartDue);
         var flushes = new FlushSweeper(_data, _context.Clears, _reader, _tombstones, _changes);
         _data.Unswept.SweepKey = flushes.Sweep;
         _modules = new ModuleRuntime(
@@ -218,6 +219,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         jobs.Flushes.Add(flushes.SweepAll);
         jobs.Maintenance
             .Add(journal.RetryPrepare)
+            .Add(damage.Look)
             .Add(_waits.Arrivals.RunAgain)
             .Add(() => upkeep.Forget(_waits.Memory))
             .Add(_sweeper.Sweep)
@@ -372,7 +374,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
     /// again, and what was not synced may be lost.</summary>
     public bool HasJournalFailed => _journal.HasFailed;
 
-    /// <summary>Completes when journal or store take nothing more until the keyspace is opened again.</summary>
+    /// <summary>Completes when journal or store take nothing more until the keyspace is opened again, or a repair needs that.</summary>
     public Task WhenFailed => _whenFailed;
 
     /// <summary>Why no client may write now: an error with its code, empty when they may. What peers wrote is taken in
@@ -460,6 +462,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         ScrubbedRecords = _scrub.Records,
         ScrubSkipped = _scrub.Skipped,
         DigestMismatches = _scrub.Mismatches,
+        DamagedPartitions = _holdings.Damaged.Count,
         StoreBytes = _store.SizeBytes,
     };
 
@@ -709,6 +712,11 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         {
             await _data.Jobs.StopAsync().ConfigureAwait(false);
             _state.IsClosing = true;
+            if (_holdings.Close() is > 0 and int discarded)
+            {
+                _logger.LogWarning("Discarded {Count} damaged partitions; the next start copies them from peers.", discarded);
+            }
+
             try
             {
                 if (!_journal.HasFailed)

@@ -102,6 +102,9 @@ public sealed record KeyspaceStatistics
     /// <summary>Digests that were not those of their records, since start.</summary>
     public long DigestMismatches { get; init; }
 
+    /// <summary>Partitions in which the store has found keys that it cannot read.</summary>
+    public long DamagedPartitions { get; init; }
+
     /// <summary>Bytes the store takes on disk, about.</summary>
     public long StoreBytes { get; init; }
 }

@@ -18,6 +18,7 @@ public sealed class SortedStore : IStore
     private ImmutableSortedSet<Row> _rows = NoRows;
     private ulong _watermarkBefore;
     private Row[] _metaBefore = [];
+    private volatile bool _hasMetDamage;
     private long _read;
     private long _lookups;
 
@@ -103,6 +104,22 @@ public sealed class SortedStore : IStore
     /// <summary>Whether a commit has begun and waits.</summary>
     public bool IsHoldingCommit { get; private set; }
 
+    /// <summary>Whether a row of <see cref="Damage"/> is left.</summary>
+    public bool IsDamaged => _rows.Any(static row => row.IsDamaged);
+
+    /// <summary>Makes rows unreadable until they are replaced or deleted.</summary>
+    public void Damage(Predicate<byte[]> keys)
+    {
+        lock (_gate)
+        {
+            _rows = NoRows.Union(_rows.Select(row => row with { IsDamaged = row.IsDamaged || keys(row.Key) }));
+        }
+    }
+
+    /// <summary>All damaged rows, once one has been read.</summary>
+    public IReadOnlyList<(byte[] From, byte[] To)> FindDamage() =>
+        _hasMetDamage ? [.. _rows.Where(static row => row.IsDamaged).Select(static row => (row.Key, (byte[])[.. row.Key, 0]))] : [];
+
     /// <summary>A store with the same rows, as a copy of the files would be.</summary>
     /// <param name="withinCheckpoint">As if the newest checkpoint had been interrupted before its last batch: the
     /// records are there, the watermark and what goes with it are those of the checkpoint before.</param>
@@ -142,7 +159,7 @@ public sealed class SortedStore : IStore
             throw failure;
         }
 
-        return Volatile.Read(ref _rows).TryGetValue(new Row(key.ToArray(), []), out Row row) ? row.Value : null;
+        return Volatile.Read(ref _rows).TryGetValue(new Row(key.ToArray(), []), out Row row) ? Check(row).Value : null;
     }
 
     /// <inheritdoc/>
@@ -252,7 +269,18 @@ public sealed class SortedStore : IStore
         }
     }
 
-    private readonly record struct Row(byte[] Key, byte[] Value);
+    private Row Check(Row row)
+    {
+        if (row.IsDamaged)
+        {
+            _hasMetDamage = true;
+            throw new StorageException("a row is damaged");
+        }
+
+        return row;
+    }
+
+    private readonly record struct Row(byte[] Key, byte[] Value, bool IsDamaged = false);
 
     /// <summary>Sees the rows there were when it was opened.</summary>
     private sealed class RowScan(SortedStore store, ImmutableSortedSet<Row> rows, int first, int end, bool reverse) : IStoreScan
@@ -272,7 +300,7 @@ public sealed class SortedStore : IStore
             }
 
             Interlocked.Increment(ref store._read);
-            _row = rows[_next];
+            _row = store.Check(rows[_next]);
             _next += reverse ? -1 : 1;
             return true;
         }

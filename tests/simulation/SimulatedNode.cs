@@ -263,7 +263,7 @@ internal sealed class SimulatedNode : IDisposable
         {
             turn();
         }
-        catch (StorageException) when (_store.FailsCommits)
+        catch (StorageException) when (_store.FailsCommits || _store.IsDamaged)
         {
             // A real node logs it.
         }

@@ -20,6 +20,12 @@ public interface IPartitionHoldings
     /// <summary>The partitions whose applied vector is the common one.</summary>
     PartitionSet Attached { get; }
 
+    /// <summary>The partitions in which the store has found keys that it cannot read.</summary>
+    PartitionSet Damaged { get; }
+
+    /// <summary>The partitions that were held until <see cref="DiscardAtRestart"/> took effect, and have not been attached since.</summary>
+    PartitionSet Discarded { get; }
+
     /// <summary>Whether this node has a complete copy of a partition.</summary>
     /// <param name="partition">0 to 4095.</param>
     bool IsHeld(ushort partition);
@@ -55,6 +61,10 @@ public interface IPartitionHoldings
     /// <param name="written">What this node wrote up to here, their owners have.</param>
     /// <returns>False when this node has no room now.</returns>
     bool Drop(IReadOnlyCollection<ushort> partitions, Stamp written);
+
+    /// <summary>Restarts the node. When it has stopped serving, it gives up some partitions with their vectors and all their keys.</summary>
+    /// <param name="partitions">They, in place of those named before. An empty set causes no restart.</param>
+    void DiscardAtRestart(PartitionSet partitions);
 
     /// <summary>Whether data of a dropped partition is still being removed: what is brought in now might go with it.
     /// </summary>

@@ -85,6 +85,11 @@ public interface IStore : IDisposable
     /// <inheritdoc cref="Scan"/>
     IStoreScan ScanOnce(ReadOnlySpan<byte> from, ReadOnlySpan<byte> to) => Scan(from, to);
 
+    /// <summary>The ranges of <see cref="StorageContext.LookupTable"/> in which it has found rows that it cannot read. A range delete
+    /// over them ends that. It reads nothing, and comes from any thread.</summary>
+    /// <returns>Inclusive lower and exclusive upper bounds, which begin with the table's byte.</returns>
+    IReadOnlyList<(byte[] From, byte[] To)> FindDamage() => [];
+
     /// <summary>Applies a batch whole or not at all, in its order, with its watermark.</summary>
     /// <param name="batch">The batch; not kept.</param>
     /// <exception cref="StorageException">The store failed; nothing was applied.</exception>

@@ -69,6 +69,10 @@ internal sealed class IncomingTransfers(IReplica replica, OwnershipOptions optio
         var complete = new List<ushort>();
         bool isAnyAbsent = IsAnyAbsent(peers);
         bool haveAllTold = HaveAllTold(peers);
+
+        // The donor of a discarded partition may be restarting: a fully replicated node leaves without a handoff.
+        bool hasAnyLeft = _view!.Departed.Count > 0 || _view.Members.Any(static m => m.State == MemberState.Left);
+        PartitionSet awaited = isAnyAbsent || hasAnyLeft ? replica.Holdings.Discarded : PartitionSet.None;
         PeerHoldings[] all = [.. peers];
         var donors = new List<PeerHoldings>();
         foreach (ushort partition in Partitions.Members)
@@ -81,8 +85,8 @@ internal sealed class IncomingTransfers(IReplica replica, OwnershipOptions optio
             bool isComplete = donors.Count > 0
                 ? IsComplete(partition, entering, now)
                 : haveAllTold || now - entering.Since >= options.UnreachedMilliseconds;
-            bool isOutOfReach = isComplete && donors.Count == 0 && isAnyAbsent;
-            entering.AwaitsOwners = isOutOfReach && (options.AwaitsOwners || AwaitsBackups) && options.Fault != OwnershipFault.BeginAnew;
+            bool isOutOfReach = isComplete && donors.Count == 0 && (isAnyAbsent || awaited.Contains(partition));
+            entering.AwaitsOwners = isOutOfReach && (options.AwaitsOwners || AwaitsBackups || awaited.Contains(partition)) && options.Fault != OwnershipFault.BeginAnew;
             isComplete &= !entering.AwaitsOwners;
             if (isOutOfReach && isComplete)
             {

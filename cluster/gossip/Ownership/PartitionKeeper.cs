@@ -27,6 +27,7 @@ internal sealed class PartitionKeeper : IPeerProtocol
     private readonly FreshStarts _freshStarts;
     private readonly OwnHolding _own;
     private readonly RetiredOrigins _retired;
+    private readonly DamageRepair _damage;
     private readonly long[] _changedAt = new long[Limits.Partitions];
     private readonly Dictionary<ushort, long> _leftAt = [];
     private ClusterView? _view;
@@ -55,12 +56,18 @@ internal sealed class PartitionKeeper : IPeerProtocol
         _outgoing = new OutgoingTransfers(replica, options);
         _freshStarts = new FreshStarts(replica, options);
         _retired = new RetiredOrigins(replica);
+        _damage = new DamageRepair(replica, _outgoing, options);
         FinalRepair = new FinalRepair(outbox);
         _own = new OwnHolding(replica, _outgoing, outbox);
         if (options.Keeps == Keeping.Part ||
-            (options.Keeps == Keeping.AllWhileFew && !(_holdings.Held.IsAll && _holdings.Attached.IsAll)))
+            (options.Keeps == Keeping.AllWhileFew && !_holdings.Held.Intersect(_holdings.Attached).Union(_holdings.Discarded).IsAll))
         {
             KeepPart();
+        }
+        else if (_holdings.Discarded.Count > 0)
+        {
+            TrackHoldings();
+            _own.Update([]);
         }
     }
 
@@ -84,8 +91,8 @@ internal sealed class PartitionKeeper : IPeerProtocol
     /// <summary>The same, as the others are told.</summary>
     public Keeping Keeps => IsPartial ? Keeping.Part : _options.Keeps;
 
-    /// <summary>Whether this node or another region is sharded, so that peers cannot be assumed to hold everything. Once true, it
-    /// stays so. Any thread may ask.</summary>
+    /// <summary>Whether this node or another region is sharded, or this node has started with discarded partitions, so that not all
+    /// nodes can be assumed to hold everything. Once true, it stays so. Any thread may ask.</summary>
     public bool TracksHoldings => _tracksHoldings;
 
     /// <summary>Whether a connected node of this region is sharded.</summary>
@@ -185,9 +192,9 @@ internal sealed class PartitionKeeper : IPeerProtocol
     /// <summary>Partitions handed over since the start.</summary>
     public long Dropped => _outgoing.Dropped;
 
-    /// <summary>Whether this node has all it shall keep, as far as that can be had.</summary>
-    public bool HasAll => !TracksHoldings ||
-        (_begunAt is not null && _wanted.Except(_holdings.Held).Members.All(_incoming.AwaitsOwners) && !IsRegionIncomplete);
+    /// <summary>Whether this node has all it shall keep, as far as that can be had. Only a sharded node can serve without a partition.</summary>
+    public bool HasAll => !TracksHoldings || (_begunAt is not null && !IsRegionIncomplete &&
+        _wanted.Except(_holdings.Held).Members.All(partition => IsPartial && _incoming.AwaitsOwners(partition)));
 
     /// <summary>See <see cref="OwnershipOptions.AwaitsOwners"/>.</summary>
     public bool AwaitsOwners => _options.AwaitsOwners || AwaitsBackups;
@@ -454,6 +461,7 @@ internal sealed class PartitionKeeper : IPeerProtocol
     public void Tick(long now)
     {
         FinalRepair.Answer(_peers.All, _holdings);
+        _damage.Tick(_peers.All, now);
         foreach (PeerHoldings peer in _peers.All)
         {
             peer.IsRepairRequested = peer.IsRepairRequested && !(peer.IsConnected && peer.IsCompared(_holdings.Held));
@@ -482,6 +490,12 @@ internal sealed class PartitionKeeper : IPeerProtocol
         if (!IsPartial)
         {
             _isStale |= HasHoles || _replica.Partitions.IsUneven;
+            if (_holdings.Discarded.Count > 0)
+            {
+                _isStale = true;
+                TakeIn(now);
+                Attach();
+            }
         }
         else if (!IsInOrder())
         {
@@ -551,7 +565,7 @@ internal sealed class PartitionKeeper : IPeerProtocol
             _leftAt.TryAdd(node, now);
         }
 
-        PartitionSet wanted = IsPartial ? OwnershipPlan.Wanted(view, _options.Partitions) : PartitionSet.None;
+        PartitionSet wanted = IsPartial ? OwnershipPlan.Wanted(view, _options.Partitions) : _holdings.Discarded;
         foreach (ushort partition in wanted.Except(_wanted).Union(_wanted.Except(wanted)).Members)
         {
             _changedAt[partition] = now;

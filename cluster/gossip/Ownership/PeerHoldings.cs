@@ -79,6 +79,9 @@ internal sealed class PeerHoldings(ushort node)
     /// <summary>Its last reported <see cref="StatusMessage.HasUnmetMembers"/>.</summary>
     public bool HasUnmetMembers => _status?.HasUnmetMembers == true;
 
+    /// <summary>Its last reported <see cref="StatusMessage.Damaged"/>.</summary>
+    public PartitionSet Damaged => _status?.Damaged ?? PartitionSet.None;
+
     /// <summary>The origin it writes under; null until it is known.</summary>
     public Origin? Origin => _status?.Origin;
 

@@ -316,6 +316,7 @@ internal sealed class Replicator(
                 HasUnmetMembers = _hasUnmetMembers,
                 IsFull = !replica.IsWritable,
                 HasGap = Gaps.IsOpen,
+                Damaged = replica.Holdings.Damaged,
             }.Write(_message);
             Send(session, Lane.Prompt, _message.ToArray());
         }

@@ -103,7 +103,7 @@ internal readonly record struct AcknowledgeMessage(JournalCursor Cursor, long Sy
 }
 
 /// <summary><c>kind u8 | origin u32 | journal 16 | incarnation u16 | end i64 | holding u32 | applied vector |
-/// expired through u64 | sync asked u64 | sync done u64 | has unmet members u8 | is full u8 | has gap u8 | contacts</c></summary>
+/// expired through u64 | sync asked u64 | sync done u64 | has unmet members u8 | is full u8 | has gap u8 | contacts | damaged partitions</c></summary>
 /// <param name="Origin">Who writes.</param>
 /// <param name="End">Where its journal ends.</param>
 /// <param name="Holding">The version of what it holds (see HoldingMessage).</param>
@@ -131,6 +131,9 @@ internal readonly record struct StatusMessage(Origin Origin, JournalCursor End, 
     /// <summary>Bounds what absent members can know. It is read after <see cref="Applied"/>.</summary>
     public ContactReport Contacts { get; init; } = ContactReport.Empty;
 
+    /// <summary>See <see cref="IPartitionHoldings.Damaged"/>.</summary>
+    public PartitionSet Damaged { get; init; } = PartitionSet.None;
+
     public void Write(RecordWriter writer)
     {
         writer.WriteByte((byte)MessageKind.Status);
@@ -145,6 +148,7 @@ internal readonly record struct StatusMessage(Origin Origin, JournalCursor End, 
         writer.WriteByte(IsFull ? (byte)1 : (byte)0);
         writer.WriteByte(HasGap ? (byte)1 : (byte)0);
         Contacts.Write(writer);
+        Damaged.Write(writer);
     }
 
     public static StatusMessage Read(ref RecordReader reader, ReadOnlySpan<byte> message) =>
@@ -157,6 +161,7 @@ internal readonly record struct StatusMessage(Origin Origin, JournalCursor End, 
             IsFull = reader.ReadByte() == 1,
             HasGap = reader.ReadByte() == 1,
             Contacts = ContactReport.Read(ref reader),
+            Damaged = PartitionSet.Read(ref reader),
         };
 }
 

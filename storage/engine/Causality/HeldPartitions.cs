@@ -15,10 +15,18 @@ internal sealed class HeldPartitions
     private readonly HashSet<ushort> _swept = [];
     private readonly HashSet<ushort> _sweptAndWritten = [];
     private volatile PartitionSet _all = PartitionSet.All;
+    private volatile PartitionSet _discarded = PartitionSet.None;
     private volatile bool _awaitsFlush;
 
     /// <summary>All of them, as of now.</summary>
     public PartitionSet All => _all;
+
+    /// <summary>See <see cref="IPartitionHoldings.Discarded"/>. It changes while the <see cref="ApplyLock"/> is held exclusively.</summary>
+    public PartitionSet Discarded
+    {
+        get => _discarded;
+        set => _discarded = value;
+    }
 
     /// <summary>Whether a partition waits for a checkpoint that is flushed.</summary>
     public bool AwaitsFlush => _awaitsFlush;
@@ -114,7 +122,7 @@ internal sealed class HeldPartitions
         }
     }
 
-    /// <summary><c>set (see PartitionSet) | n u16 x { partition u16 that was dropped | written u64 }</c></summary>
+    /// <summary><c>set (see PartitionSet) | n u16 x { partition u16 that was dropped | written u64 } | set of the discarded, unless it is empty</c></summary>
     public void Write(RecordWriter writer)
     {
         All.Write(writer);
@@ -124,6 +132,11 @@ internal sealed class HeldPartitions
         {
             writer.WriteUInt16(partition);
             writer.WriteUInt64(written.Value);
+        }
+
+        if (Discarded.Count > 0)
+        {
+            Discarded.Write(writer);
         }
     }
 
@@ -139,6 +152,7 @@ internal sealed class HeldPartitions
             held.AddDropped(partition, new Stamp(reader.ReadUInt64()));
         }
 
+        held.Discarded = reader.Remaining > 0 ? PartitionSet.Read(ref reader) : PartitionSet.None;
         return held;
     }
 }

@@ -82,7 +82,8 @@ internal sealed class StorePurge
                 to = Array.IndexOf(partitions, false, from) is >= 0 and int kept ? kept : Limits.Partitions;
                 foreach (byte table in StorageKeys.TablesBySpace)
                 {
-                    batch.DeleteRange(StorageKeys.StartOf(table, space, from), StorageKeys.StartOf(table, space, to));
+                    byte[] end = to < Limits.Partitions ? StorageKeys.StartOf(table, space, to) : StorageKeys.StartOf(table, space + 1);
+                    batch.DeleteRange(StorageKeys.StartOf(table, space, from), end);
                 }
             }
 

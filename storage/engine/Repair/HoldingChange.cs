@@ -29,7 +29,7 @@ internal readonly record struct HoldingChange(HoldingEvent What, Stamp Written)
     {
         var reader = new RecordReader(delta);
         var what = (HoldingEvent)reader.ReadByte();
-        RecordFormat.Require(what <= HoldingEvent.HeldNothing, "a holding changes in an unknown way");
+        RecordFormat.Require(what <= HoldingEvent.Discarded, "a holding changes in an unknown way");
         return new HoldingChange(what, what == HoldingEvent.Dropped ? new Stamp(reader.ReadUInt64()) : Stamp.Zero);
     }
 }
@@ -48,4 +48,7 @@ internal enum HoldingEvent : byte
 
     /// <summary>No partition is complete.</summary>
     HeldNothing = 3,
+
+    /// <summary>It is damaged, and given up at once with its vector and all its data.</summary>
+    Discarded = 4,
 }

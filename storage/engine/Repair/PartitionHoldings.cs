@@ -8,14 +8,23 @@ namespace Marekvs.Storage.Engine;
 /// data. What is done is in the journal before it is done.</summary>
 internal sealed class PartitionHoldings(
     KeyspaceData data, CausalContext context, JournalLog journal, HeldPartitions held, StreamCursors cursors,
-    CopyStamps copies, PartitionSweeper sweeper, ApplyLock applyLock)
+    CopyStamps copies, PartitionSweeper sweeper, StoreDamage damage, ShardLocks locks, ApplyLock applyLock)
     : IPartitionHoldings
 {
     private readonly RecordWriter _body = new();
+    private readonly TaskCompletionSource _restart = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private volatile PartitionSet _toDiscard = PartitionSet.None;
+
+    /// <summary>Completes when there is work for <see cref="Close"/>.</summary>
+    public Task WhenRestartDue => _restart.Task;
 
     public PartitionSet Held => held.All;
 
     public PartitionSet Attached => context.Applied.Attached;
+
+    public PartitionSet Damaged => damage.Partitions;
+
+    public PartitionSet Discarded => held.Discarded;
 
     public bool IsHeld(ushort partition) => held.Contains(partition);
 
@@ -79,6 +88,11 @@ internal sealed class PartitionHoldings(
                 return false;
             }
 
+            if (held.Discarded.Contains(partition))
+            {
+                held.Discarded = held.Discarded.Except(PartitionSet.Of([partition]));
+            }
+
             // Earlier entries were journaled without their records of this partition.
             VersionVector earlier = context.Applied.In(partition);
             context.Applied.JoinStreamedInto(earlier);
@@ -117,6 +131,33 @@ internal sealed class PartitionHoldings(
         }
     }
 
+    /// <remarks>The rows of a slice that shares objects cannot be range-deleted.</remarks>
+    public void DiscardAtRestart(PartitionSet partitions)
+    {
+        _toDiscard = partitions.Filter(partition => !data.Partitions.SlicesOf(partition).Any(static one => one.Slice.SharesObjects));
+        if (_toDiscard.Count > 0)
+        {
+            _restart.TrySetResult();
+        }
+    }
+
+    /// <summary>Carries out <see cref="DiscardAtRestart"/>. No calls or jobs run any more, so nobody sees the keys as absent.</summary>
+    /// <returns>The number of partitions that it has discarded.</returns>
+    public int Close()
+    {
+        ushort[] partitions = [.. _toDiscard.Members];
+        using (applyLock.Exclusive())
+        {
+            if (partitions.Length == 0 || !TryAppend(partitions, new HoldingChange(HoldingEvent.Discarded, default)))
+            {
+                return 0;
+            }
+
+            Discard(partitions, Own);
+            return partitions.Length;
+        }
+    }
+
     public bool IsDropping(ushort partition) => held.IsDropped(partition);
 
     public bool TryPrepare(ushort partition)
@@ -152,6 +193,9 @@ internal sealed class PartitionHoldings(
                 DropClears(partition, change.Written);
                 sweeper.SweepNow(partition, change.Written);
                 break;
+            case HoldingEvent.Discarded:
+                Discard([partition], own);
+                break;
         }
     }
 
@@ -161,6 +205,39 @@ internal sealed class PartitionHoldings(
     /// <summary>What this node has deleted since the owners confirmed stays, as what it has written does.</summary>
     private void DropClears(ushort partition, Stamp written) =>
         context.Clears.Drop(partition, clear => clear.NewestBy(context.Origin.Node) <= written);
+
+    /// <summary>Drops the slices as a flush does, which reads no key.</summary>
+    private void Discard(ushort[] partitions, Dot own)
+    {
+        held.Discarded = held.Discarded.Union(PartitionSet.Of(partitions).Intersect(held.All));
+        SetHeld(partitions, isHeld: false);
+        locks.Enter(locks.All);
+        try
+        {
+            foreach (ushort partition in partitions)
+            {
+                context.Applied.Reset(partition, own);
+                DropClears(partition, Stamp.Latest);
+            }
+
+            // Unused spaces too: a damaged block that spans them is passed only once all its range is deleted.
+            for (int space = data.Partitions.Spaces.Append(data.Databases.Count - 1).Max(); space >= 0; space--)
+            {
+                bool[] isDropped = new bool[Limits.Partitions];
+                foreach (ushort partition in partitions)
+                {
+                    data.Drop(space, partition);
+                    isDropped[partition] = true;
+                }
+
+                data.Purge.Request(space, isDropped, withDeadlines: false);
+            }
+        }
+        finally
+        {
+            locks.Leave(locks.All);
+        }
+    }
 
     private void TakeOver(IReadOnlyCollection<ushort> partitions)
     {
@@ -186,7 +263,7 @@ internal sealed class PartitionHoldings(
             change.Append(_body, partition);
         }
 
-        bool freesSpace = change.What is HoldingEvent.Detached or HoldingEvent.Dropped;
+        bool freesSpace = change.What is HoldingEvent.Detached or HoldingEvent.Dropped or HoldingEvent.Discarded;
         return partitions.Count == 0 ||
             journal.TryAppend(_body.Written, partitions.Count, Stamp.Zero, Stamp.Zero, default, usesReserve: freesSpace) >= 0;
     }

@@ -32,7 +32,7 @@ internal sealed class StoredWrites(PartitionTable slices)
                 int? flushed = ClearVector.Read(record.Delta).Space;
                 Forget(slices.Spaces.Where(space => space == (flushed ?? space)).SelectMany(slices.SlicesIn));
                 return false;
-            case JournalEntry.HoldingTag when HoldingChange.Read(record.Delta).What == HoldingEvent.Dropped:
+            case JournalEntry.HoldingTag when HoldingChange.Read(record.Delta).What is HoldingEvent.Dropped or HoldingEvent.Discarded:
                 Forget(slices.SlicesOf(record.Partition).Select(static one => one.Slice));
                 return false;
             case JournalEntry.ClearTag or JournalEntry.HoldingTag or JournalEntry.GapTag or JournalEntry.AdoptedTag or RangeTombstone.Tag:

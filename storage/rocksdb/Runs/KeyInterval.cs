@@ -12,6 +12,15 @@ internal readonly record struct KeyInterval(byte[] From, byte[] To)
         From.AsSpan().SequenceCompareTo(other.From) >= 0 ? From : other.From,
         To.AsSpan().SequenceCompareTo(other.To) <= 0 ? To : other.To);
 
+    /// <summary>Its parts outside a <see cref="Union"/>.</summary>
+    public IEnumerable<KeyInterval> Except(KeyInterval[] union)
+    {
+        KeyInterval whole = this;
+        return union.Select(static taken => taken.To).Prepend(From).Zip(union.Select(static taken => taken.From).Append(To))
+            .Select(gap => whole.Intersect(new KeyInterval(gap.First, gap.Second)))
+            .Where(static part => !part.IsEmpty);
+    }
+
     /// <summary>The same keys as sorted intervals that do not touch.</summary>
     public static KeyInterval[] Union(IEnumerable<KeyInterval> intervals)
     {

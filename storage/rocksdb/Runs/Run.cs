@@ -1,13 +1,15 @@
+using System.Collections.Immutable;
 using Marekvs.Abstractions.Crdt;
 
 namespace Marekvs.Storage.RocksDb.Runs;
 
 /// <summary>An immutable file of rows in key order: its sections, and then its footer. It stays open while a layout refers to it.</summary>
-/// <remarks>Reading throws <see cref="IOException"/>, or <see cref="InvalidDataException"/> for damage.</remarks>
+/// <remarks>Reading throws <see cref="IOException"/>; for damage, <see cref="RunDamageException"/>.</remarks>
 internal sealed class Run(long id, IRunFile file, long bytes, RunFooter footer, IndexMemory memory)
 {
     private readonly byte[]?[] _indexes = new byte[]?[footer.Sections.Length];
     private readonly UInt128[] _firsts = Array.ConvertAll(footer.Sections, static section => section.First);
+    private ImmutableArray<KeyInterval> _damage = [];
     private int _references = 1;
 
     public long Id => id;
@@ -18,6 +20,9 @@ internal sealed class Run(long id, IRunFile file, long bytes, RunFooter footer, 
 
     public RunFooter Footer => footer;
 
+    /// <summary>The keys of the frames that have failed their checksums since it was opened.</summary>
+    public ImmutableArray<KeyInterval> Damage => _damage;
+
     public static Run Open(IRunFiles files, long id, long footerAt, long bytes, IndexMemory memory)
     {
         IRunFile file = files.Open(id);
@@ -25,7 +30,9 @@ internal sealed class Run(long id, IRunFile file, long bytes, RunFooter footer, 
         {
             byte[] frame = new byte[bytes - footerAt];
             file.Read(frame, footerAt);
-            return new Run(id, file, bytes, RunFooter.Read(Open(file, frame, id, footerAt, new RecordWriter())), memory);
+            return Frame.TryOpen(frame, Frame.SeedOf(id, footerAt), new RecordWriter(), out ReadOnlySpan<byte> footer)
+                ? new Run(id, file, bytes, RunFooter.Read(footer), memory)
+                : throw new InvalidDataException(MismatchAt(file, footerAt));
         }
         catch
         {
@@ -91,8 +98,18 @@ internal sealed class Run(long id, IRunFile file, long bytes, RunFooter footer, 
         }
 
         ref readonly Section place = ref footer.Sections[section];
-        ReadOnlySpan<byte> index = Read(place.IndexAt, place.IndexBytes, buffer, buffer, mayWait);
-        if (mayKeep && !index.IsEmpty && memory.Admits(index.Length, footer.HasFilters) &&
+        ReadOnlySpan<byte> frame = Read(place.IndexAt, place.IndexBytes, buffer, mayWait);
+        if (frame.IsEmpty)
+        {
+            return [];
+        }
+
+        if (!Frame.TryOpen(frame, Frame.SeedOf(id, place.IndexAt), buffer, out ReadOnlySpan<byte> index))
+        {
+            throw NoteDamage(place.IndexAt, section, (place.First, UInt128.MaxValue));
+        }
+
+        if (mayKeep && memory.Admits(index.Length, footer.HasFilters) &&
             Interlocked.CompareExchange(ref _indexes[section], index.ToArray(), null) is null)
         {
             memory.Add(index.Length);
@@ -101,13 +118,22 @@ internal sealed class Run(long id, IRunFile file, long bytes, RunFooter footer, 
         return index;
     }
 
-    /// <summary>The content of a frame that was read at an offset.</summary>
-    public ReadOnlySpan<byte> Open(ReadOnlySpan<byte> frame, long offset, RecordWriter room) => Open(file, frame, id, offset, room);
+    /// <summary>The rows of a block whose frame has been read.</summary>
+    public ReadOnlySpan<byte> OpenBlock(ReadOnlySpan<byte> frame, int section, scoped in SectionIndex index, int block, RecordWriter room)
+    {
+        long offset = footer.Sections[section].Start + index.FrameOf(block).Start;
+        return Frame.TryOpen(frame, Frame.SeedOf(id, offset), room, out ReadOnlySpan<byte> rows) ? rows : throw NoteDamage(offset, section, index.BoundsOf(block));
+    }
 
-    private static ReadOnlySpan<byte> Open(IRunFile file, ReadOnlySpan<byte> frame, long id, long offset, RecordWriter room) =>
-        Frame.TryOpen(frame, Frame.SeedOf(id, offset), room, out ReadOnlySpan<byte> content)
-            ? content
-            : throw new InvalidDataException($"the checksum at offset {offset} of {file.Name} does not match");
+    private static string MismatchAt(IRunFile file, long offset) => $"the checksum at offset {offset} of {file.Name} does not match";
+
+    private RunDamageException NoteDamage(long offset, int section, (UInt128 First, UInt128 Last) prefixes)
+    {
+        UInt128 last = UInt128.Min(prefixes.Last, section + 1 < _firsts.Length ? _firsts[section + 1] : footer.Last);
+        var keys = new KeyInterval(KeyPrefix.FirstKey(UInt128.Max(prefixes.First, 1) - 1), KeyPrefix.FirstKey(last + 1));
+        ImmutableInterlocked.Update(ref _damage, known => [.. KeyInterval.Union([.. known, keys])]);
+        return new RunDamageException(MismatchAt(file, offset), keys);
+    }
 
     private LookupResult FindIn(int section, ref Lookup lookup)
     {
@@ -128,12 +154,13 @@ internal sealed class Run(long id, IRunFile file, long bytes, RunFooter footer, 
         for (int at = index.LastThrough(fence); at >= 0; at = index.Fences[at] == fence ? at - 1 : -1)
         {
             (int start, int length) = index.FrameOf(at);
-            ReadOnlySpan<byte> block = Read(place.Start + start, length, lookup.Buffers.Frame, lookup.Buffers.Block, lookup.MayWait);
-            if (block.IsEmpty)
+            ReadOnlySpan<byte> frame = Read(place.Start + start, length, lookup.Buffers.Frame, lookup.MayWait);
+            if (frame.IsEmpty)
             {
                 return LookupResult.WouldWait;
             }
 
+            ReadOnlySpan<byte> block = OpenBlock(frame, section, index, at, lookup.Buffers.Block);
             if (BlockRow.Find(block, lookup.Key) is { } row)
             {
                 lookup.Value = row.IsTombstone ? null : block[row.ValueAt..row.End].ToArray();
@@ -144,8 +171,8 @@ internal sealed class Run(long id, IRunFile file, long bytes, RunFooter footer, 
         return LookupResult.Unknown;
     }
 
-    /// <returns>The content of a frame; empty if it may not wait.</returns>
-    private ReadOnlySpan<byte> Read(long offset, int length, RecordWriter buffer, RecordWriter room, bool mayWait)
+    /// <returns>A frame; empty if it may not wait.</returns>
+    private ReadOnlySpan<byte> Read(long offset, int length, RecordWriter buffer, bool mayWait)
     {
         buffer.Clear();
         Span<byte> frame = buffer.Reserve(length);
@@ -159,6 +186,6 @@ internal sealed class Run(long id, IRunFile file, long bytes, RunFooter footer, 
             return [];
         }
 
-        return Open(frame, offset, room);
+        return frame;
     }
 }

@@ -39,9 +39,29 @@ internal sealed class RunCursor(Run run, KeyInterval bounds, KeyInterval[] hidde
     private SectionIndex Index => new(_index.Written, run.Footer.Sections[_sectionAt].First);
 
     /// <summary>Goes to the first row.</summary>
-    public bool Start() => Settle(Seek(reverse ? bounds.To : bounds.From));
+    public bool Start() => Move(reverse ? bounds.To : bounds.From);
 
-    public bool MoveNext() => Settle(Step());
+    public bool MoveNext() => Move(from: null);
+
+    /// <summary>A damaged frame is passed if none of its rows would be visited.</summary>
+    private bool Move(byte[]? from)
+    {
+        while (true)
+        {
+            try
+            {
+                return Settle(from is null ? Step() : Seek(from));
+            }
+            catch (RunDamageException e) when (!bounds.Intersect(e.Keys).Except(hidden).Any())
+            {
+                from = reverse ? e.Keys.From : e.Keys.To;
+                if (from.Length == 0)
+                {
+                    return false;
+                }
+            }
+        }
+    }
 
     private bool Settle(bool hasRow)
     {
@@ -114,8 +134,9 @@ internal sealed class RunCursor(Run run, KeyInterval bounds, KeyInterval[] hidde
     {
         if (section != _sectionAt)
         {
+            ReadOnlySpan<byte> index = run.ReadIndex(section, _indexFrame, mayWait: true, mayKeep: false);
             _index.Clear();
-            _index.WriteBytes(run.ReadIndex(section, _indexFrame, mayWait: true, mayKeep: false));
+            _index.WriteBytes(index);
             _sectionAt = section;
         }
     }
@@ -123,9 +144,8 @@ internal sealed class RunCursor(Run run, KeyInterval bounds, KeyInterval[] hidde
     private void OpenBlock(int block)
     {
         (int start, int length) = Index.FrameOf(block);
-        long offset = run.Footer.Sections[_sectionAt].Start + start;
         _block.Clear();
-        ReadOnlySpan<byte> rows = run.Open(Read(offset, length), offset, _block);
+        ReadOnlySpan<byte> rows = run.OpenBlock(Read(run.Footer.Sections[_sectionAt].Start + start, length), _sectionAt, Index, block, _block);
         if (_block.Length == 0)
         {
             _block.WriteBytes(rows);

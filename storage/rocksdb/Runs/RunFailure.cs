@@ -1,3 +1,4 @@
+using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Storage;
 
 namespace Marekvs.Storage.RocksDb.Runs;
@@ -7,7 +8,11 @@ internal static class RunFailure
 {
     public static bool Is(Exception e) => e is IOException or UnauthorizedAccessException or InvalidDataException;
 
-    public static StorageException At(string action, IRunFiles files, Exception cause) => cause is InvalidDataException or EndOfStreamException or FileNotFoundException
-        ? new StorageException($"rocksdb in {files.Path} {action}: {cause.Message.TrimEnd('.')}. {RocksDbFailure.DamageAdvice}", cause)
-        : RocksDbFailure.At(action, files.Path, cause);
+    /// <remarks>A <see cref="RecordFormatException"/> as the cause tells clients that data is damaged.</remarks>
+    public static StorageException At(string action, IRunFiles files, Exception cause) =>
+        cause is RunDamageException or InvalidDataException or EndOfStreamException or FileNotFoundException
+            ? new StorageException(
+                $"rocksdb in {files.Path} {action}: {cause.Message.TrimEnd('.')}. {RocksDbFailure.DamageAdvice}",
+                cause is RunDamageException ? new RecordFormatException(cause.Message) : cause)
+            : RocksDbFailure.At(action, files.Path, cause);
 }

@@ -20,6 +20,10 @@ internal sealed record RunRange(UInt128 First, UInt128 Last, Run[] Runs)
         return this with { Runs = newest.HasRowsIn(First, Last) || (deleted.Length > 0 && kept.Length > 0) ? [.. kept, newest] : kept };
     }
 
+    /// <summary>The known damage in its runs that no newer run deletes.</summary>
+    public IEnumerable<KeyInterval> FindDamage() => Runs.SelectMany((run, at) =>
+        run.Damage.SelectMany(keys => Clip(keys).Except(KeyInterval.Union(Runs.Skip(at + 1).SelectMany(static newer => newer.Footer.Deleted)))));
+
     private bool IsDeleted(Run run, KeyInterval[] deleted)
     {
         if (!run.HasRowsIn(First, Last))

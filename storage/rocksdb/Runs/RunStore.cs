@@ -108,6 +108,11 @@ internal sealed class RunStore : IStore
     public IStoreScan ScanOnce(ReadOnlySpan<byte> from, ReadOnlySpan<byte> to) =>
         IsOutsideTable(from, to) ? _others.ScanOnce(from, to) : Open(from, to, reverse: false, (low, high) => _others.ScanOnce(low, high));
 
+    public IReadOnlyList<(byte[] From, byte[] To)> FindDamage() =>
+        _table.Current is var layout && Array.Exists(layout.Runs, static run => !run.Damage.IsEmpty)
+            ? [.. layout.Ranges.SelectMany(static range => range.FindDamage()).Select(static keys => (keys.From, keys.To))]
+            : [];
+
     public void Commit(WriteBatch batch) => Write(batch, _others.Commit);
 
     public void Load(WriteBatch batch) => Write(batch, _others.Load);

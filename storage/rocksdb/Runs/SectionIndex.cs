@@ -75,6 +75,10 @@ internal readonly ref struct SectionIndex
         return (start, (int)_ends[block] - start);
     }
 
+    /// <summary>Bounds of the prefixes in a block. The last block has no upper one.</summary>
+    public (UInt128 First, UInt128 Last) BoundsOf(int block) =>
+        (_first + ((UInt128)Fences[block] << _shift), block + 1 < Fences.Length ? _first + (((UInt128)Fences[block + 1] + 1) << _shift) - 1 : UInt128.MaxValue);
+
     private static int WordOf(ulong hash, int words) => (int)(((uint)hash * (ulong)words) >> 32);
 
     private static ulong BitsOf(ulong hash) =>
