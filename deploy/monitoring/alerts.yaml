@@ -41,7 +41,7 @@ groups:
         annotations:
           summary: "The store of {{ $labels.instance }} is failing; check its log."
       - alert: MarekvsDataDamaged
-        expr: increase(marekvs_digest_mismatches_total[1h]) > 0
+        expr: increase(marekvs_digest_mismatches_total[1h]) > 0 or marekvs_damaged_partitions > 0
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} detected data corruption in memory or on disk."

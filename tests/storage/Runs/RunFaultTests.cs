@@ -144,18 +144,62 @@ public sealed class RunFaultTests
         Assert.IsNotNull(store.Get(RowModel.KeyOf(99)));
         Assert.IsLessThan(MergePolicy.RunsMax, _disk.List().Length, "newer runs are still merged");
 
-        var delete = new WriteBatch();
-        delete.DeleteRange(key.AsSpan(..4), [.. key[..3], (byte)(key[3] + 1)]);
-        store.Commit(delete);
+        DeleteRange(store, key[..4], [.. key[..3], (byte)(key[3] + 1)]);
         store.Reclaim();
         Assert.IsNull(store.Get(key));
         Assert.ContainsSingle(_disk.List());
     }
 
-    private static WriteBatch BatchOf(byte[] key)
+    /// <summary>The damage is in the first, a random and the last block of each section, and in its index.</summary>
+    [TestMethod]
+    public void Damage_WhoseReportedRangeIsDeleted_LeavesAllOtherRows()
+    {
+        byte[][] keys = [.. Enumerable.Range(0, 25_000).Select(RowModel.KeyOf).Order(ByteOrder.Instance)];
+        using (RunStore store = _disk.OpenStore())
+        {
+            store.Commit(BatchOf(keys));
+        }
+
+        long id = _disk.List().Single();
+        using var layout = RunLayout.Open(_disk.Others.Get([SimulatedDisk.Table])!, _disk, new IndexMemory());
+        RunFooter footer = layout.Runs.Single().Footer;
+        var random = new Random(1);
+        foreach (long at in footer.Sections.SelectMany(section => new[] { section.Start, random.NextInt64(section.Start, section.IndexAt), section.IndexAt - 1, section.IndexAt }))
+        {
+            _disk.BytesOf(id)[at] ^= 1;
+            using RunStore store = _disk.CutPower(random).OpenStore();
+            Assert.ThrowsExactly<StorageException>(() => Count(store, reverse: at % 2 == 0));
+            (byte[] from, byte[] to) = store.FindDamage().Single();
+            byte[][] lost = Array.FindAll(keys, key => ByteOrder.Instance.Compare(key, from) >= 0 && ByteOrder.Instance.Compare(key, to) < 0);
+
+            DeleteRange(store, lost[^1], to);
+            Assert.AreEqual(Convert.ToHexString(lost[^1]), Convert.ToHexString(store.FindDamage().Single().To));
+            DeleteRange(store, from, to);
+            Assert.AreEqual((keys.Length - lost.Length, keys.Length - lost.Length), (Count(store, reverse: false), Count(store, reverse: true)));
+            Assert.IsEmpty(store.FindDamage());
+            _disk.BytesOf(id)[at] ^= 1;
+        }
+
+        Assert.HasCount(2, footer.Sections);
+    }
+
+    private static int Count(RunStore store, bool reverse)
+    {
+        using IStoreScan scan = store.Scan([], [], reverse);
+        return Enumerable.Range(0, int.MaxValue).First(_ => !scan.MoveNext());
+    }
+
+    private static void DeleteRange(RunStore store, byte[] from, byte[] to)
     {
         var batch = new WriteBatch();
-        batch.Put(key, "value"u8);
+        batch.DeleteRange(from, to);
+        store.Commit(batch);
+    }
+
+    private static WriteBatch BatchOf(params byte[][] keys)
+    {
+        var batch = new WriteBatch();
+        Array.ForEach(keys, key => batch.Put(key, "value"u8));
         return batch;
     }
 }

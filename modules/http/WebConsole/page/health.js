@@ -12,7 +12,7 @@ export const isAbsent = member => member.state === 'down' || (member.state !== '
 function* faults({ node, journal, store, cluster }) {
   yield node.refusal ?? node.writeRefusal;
   yield node.state !== 'loading' && !journal.writable && 'The journal is not writable. Check the disk.';
-  yield store.digestMismatches > 0 && 'Data corruption was detected in memory or on disk.';
+  yield (store.digestMismatches > 0 || store.damagedPartitions > 0) && 'Data corruption was detected in memory or on disk.';
   yield node.state === 'serving' && cluster.effectiveReplicasMin === 0 && 'Some partitions have no reachable replica.';
 }
 
