@@ -84,6 +84,10 @@ public sealed class RecordKind
     /// then leaves them in memory, also in a collection that is paged.</summary>
     public bool IsScannedOften { get; init; }
 
+    /// <summary>Whether the first and the last record of this kind are stored with their key too, if they are short. A command that needs
+    /// only those then reads no more of a collection on disk.</summary>
+    public bool KeepsEnds { get; init; }
+
     /// <summary>Tells what the module could have written from what it could not, or null when it writes anything. What
     /// comes from peers is asked before it is taken in; handlers and indexes read only what passed.</summary>
     public RecordTest? Test { get; init; }

@@ -61,6 +61,8 @@ internal sealed class MeteredStore(IStore inner, StoreObservers meters) : IStore
         return inner.TryScanAtOnce(from, to, reverse) is { } scan ? new MeteredScan(scan, meters, started) : null;
     }
 
+    public IReadOnlyList<(byte[] From, byte[] To)> FindDamage() => inner.FindDamage();
+
     public void Commit(WriteBatch batch) => Write(batch, inner.Commit);
 
     public void Load(WriteBatch batch) => Write(batch, inner.Load);

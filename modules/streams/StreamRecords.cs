@@ -45,12 +45,14 @@ internal static class StreamRecords
     internal static readonly RecordKind Head = new((byte)'X', "stream", StreamHead.Merge)
     {
         Copy = StreamCopies.Head,
+        KeepsEnds = true,
         Test = static (name, payload) => name.IsEmpty && StreamHead.Decode(payload) is var _,
     };
 
     internal static readonly RecordKind Entry = new((byte)'x', "stream entry")
     {
         IsQueued = true,
+        KeepsEnds = true,
         Test = static (name, payload) => name.Length == EntryNameBytes && EntryFields.AreFields(payload),
     };
 

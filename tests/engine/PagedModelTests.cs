@@ -34,7 +34,10 @@ public sealed class PagedModelTests
     [DataRow(7, 16, ElementOrder.ByName, 200)]
     [DataRow(8, 1024, ElementOrder.ByHash, 200)]
     [DataRow(9, 1024, ElementOrder.ByName, 40)]
-    public async Task Bags_RandomHistory_AnswerLikeDictionaries(int seed, int memoryKilobytes, ElementOrder order, int promotedElementsMax = 0)
+    [DataRow(10, 8, ElementOrder.ByName, 0, true)]
+    [DataRow(11, 16, ElementOrder.ByHash, 200, true)]
+    public async Task Bags_RandomHistory_AnswerLikeDictionaries(
+        int seed, int memoryKilobytes, ElementOrder order, int promotedElementsMax = 0, bool readsAtOnce = false)
     {
         var settings = new RunnerSettings(
             Shards: 1 + (seed % 2), memoryKilobytes * 1024, SegmentBytes: 4 * 1024 * 1024, ResidentElementsMax: Math.Max(10, promotedElementsMax))
@@ -42,7 +45,7 @@ public sealed class PagedModelTests
             PagesEagerly = promotedElementsMax > 0,
         };
         await using var runner = new KeyspaceRunner(
-            settings, new SortedStore(), new BagModule(isIndexed: true, order), new KeysModule(), new FlushModule());
+            settings, readsAtOnce ? SortedStore.MostlyCached() : new SortedStore(), new BagModule(isIndexed: true, order), new KeysModule(), new FlushModule());
         var model = new Model(runner, order);
         var random = new Random(seed);
         for (int step = 0; step < Steps; step++)

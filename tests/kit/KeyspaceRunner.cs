@@ -119,6 +119,13 @@ public sealed class KeyspaceRunner : IAsyncDisposable
         Keyspace.Data.Memory.Ceiling = long.MaxValue;
     }
 
+    /// <summary>Stores all keys, and unloads them whole.</summary>
+    public async Task UnloadAllAsync()
+    {
+        await Keyspace.CheckpointAsync();
+        Keyspace.Data.Memory.DropClean();
+    }
+
     /// <summary>The notifications raised since the last call, as <c>class event key</c>; the class is the letter
     /// that Redis's notify-keyspace-events has for it. Before a key of another database than 0 stands <c>@number:</c>.
     /// </summary>

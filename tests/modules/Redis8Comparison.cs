@@ -27,7 +27,7 @@ internal sealed class Redis8Comparison : IAsyncDisposable
         _events = new RedisEvents(Redis, "EAocT");
         Ours = new KeyspaceRunner(
             new RunnerSettings(Start: TimeProvider.System.GetUtcNow(), ResidentElementsMax: residentElements),
-            new SortedStore(),
+            protocol == 3 ? SortedStore.MostlyCached() : new SortedStore(),
             ModuleSet.Create());
     }
 

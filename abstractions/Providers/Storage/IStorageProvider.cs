@@ -93,6 +93,11 @@ public interface IStore : IDisposable
     /// <returns>Null if the caller has to use <see cref="Scan"/>.</returns>
     IStoreScan? TryScanAtOnce(ReadOnlySpan<byte> from, ReadOnlySpan<byte> to, bool reverse) => null;
 
+    /// <summary>The ranges of <see cref="StorageContext.LookupTables"/> in which it has found rows that it cannot read. A range delete
+    /// over them ends that. It reads nothing, and comes from any thread.</summary>
+    /// <returns>Inclusive lower and exclusive upper bounds. A range may span tables.</returns>
+    IReadOnlyList<(byte[] From, byte[] To)> FindDamage() => [];
+
     /// <summary>Applies a batch whole or not at all, in its order, with its watermark.</summary>
     /// <param name="batch">The batch; not kept.</param>
     /// <exception cref="StorageException">The store failed; nothing was applied.</exception>

@@ -353,7 +353,7 @@ internal sealed class ElementVerbs(
 
         RecordCursor walk = Scan(entry, kind, default, reverse: false);
         walk.Expect(long.MaxValue);
-        return _cursors.ForInsertionOrder().Open(kind, walk);
+        return SortedCopies.Read(call, kind, () => walk.StepCounted() ? new StoredElement(walk.Suffix, walk.State) : null);
     }
 
     /// <summary>Walks from a suffix on.</summary>

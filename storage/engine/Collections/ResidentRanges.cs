@@ -33,6 +33,9 @@ internal sealed class ResidentRanges
         return false;
     }
 
+    /// <summary>Whether memory has every record from one suffix up to another.</summary>
+    public bool HasAllRecordsIn(byte[] from, byte[] to) => !LacksTombstones && _ranges.Exists(range => !IsBefore(from, range.Low.At) && !IsBefore(range.High.At, to));
+
     /// <summary>The range that a walk enters at a bound, as a page without rows.</summary>
     public ElementPage? Find(byte[] bound, bool reverse)
     {

@@ -6,8 +6,8 @@ using Marekvs.Abstractions.Records;
 namespace Marekvs.Storage.Engine;
 
 /// <summary>Walks the elements of a small collection by insertion timestamp, and by suffix where those are equal.</summary>
-/// <param name="call">The call whose clock decides which elements have expired; null if none has.</param>
-internal sealed class InsertionCursor(ICursorContext? call) : RecordCursor(call!, kind: null)
+/// <param name="call">The call whose clock decides which elements have expired.</param>
+internal sealed class InsertionCursor(ICursorContext call) : RecordCursor(call, kind: null)
 {
     // In the order of suffixes.
     private readonly List<ElementTree.Position> _elements = [];
@@ -36,7 +36,7 @@ internal sealed class InsertionCursor(ICursorContext? call) : RecordCursor(call!
         }
     }
 
-    public override bool IsSeen => _current.IsPacked || Call?.IsSeen(_current.Unpacked) != false;
+    public override bool IsSeen => _current.IsPacked || Call.IsSeen(_current.Unpacked);
 
     /// <summary>Sorts the elements of one kind.</summary>
     /// <returns>The cursor, or null if they exceed <see cref="Limits.InsertionOrderBytesMax"/>.</returns>
@@ -57,23 +57,6 @@ internal sealed class InsertionCursor(ICursorContext? call) : RecordCursor(call!
         return bytesAtMost <= Limits.InsertionOrderBytesMax || _elements.Sum(static at => at.Length) <= Limits.InsertionOrderBytesMax
             ? this
             : null;
-    }
-
-    /// <summary>Sorts copies of the elements of another walk.</summary>
-    public InsertionCursor? Open(RecordKind kind, RecordCursor walk) =>
-        Open(kind, () => walk.StepCounted() ? new StoredElement(walk.Suffix, walk.State) : null);
-
-    /// <summary>Sorts copies of the visible elements that a function returns, and stops reading at the limit.</summary>
-    public InsertionCursor? Open(RecordKind kind, Func<StoredElement?> next)
-    {
-        var copies = new ElementTree();
-        for (long bytes = 0; bytes <= Limits.InsertionOrderBytesMax && next() is (byte[] suffix, RecordState state);)
-        {
-            copies.Add(suffix, state.SiblingBytes > 0 ? WithoutSiblings(state) : state, ElementMarks.None);
-            bytes += suffix.Length + state.Visible.Length;
-        }
-
-        return Open(kind, copies);
     }
 
     /// <summary>Releases the collection.</summary>
@@ -99,13 +82,9 @@ internal sealed class InsertionCursor(ICursorContext? call) : RecordCursor(call!
         return true;
     }
 
-    /// <summary>Hidden values do not count towards the limit, so they are not kept.</summary>
-    private static RecordState WithoutSiblings(RecordState state) =>
-        state with { Cell = state.WithDots(dot => dot.Dot == state.Dot ? dot : dot with { Payload = default }) };
-
     /// <summary>A stable sort that counts the earlier stamps of each. That is quadratic, but vectorised and free of the
     /// mispredicted branches that make a comparison sort cost as much as the reply.</summary>
-    private static void Sort(ReadOnlySpan<long> stamps, Span<int> order)
+    public static void Sort(ReadOnlySpan<long> stamps, Span<int> order)
     {
         order.Fill(-1);
         ReadOnlySpan<Vector<long>> vectors = MemoryMarshal.Cast<long, Vector<long>>(stamps);

@@ -20,6 +20,11 @@ internal sealed class StorePurge
 
     public bool IsPending => _pending.Length > 0;
 
+    /// <summary>The keys of a table for some partitions. Those of all spaces leave no gap, so every damaged block can be deleted whole.</summary>
+    public static (byte[] From, byte[] To) RowsOf(byte table, int space, int from, int to, bool isLastSpace) => (
+        from > 0 ? StorageKeys.StartOf(table, space, from) : space > 0 ? StorageKeys.StartOf(table, space) : [table],
+        to < Limits.Partitions ? StorageKeys.StartOf(table, space, to) : StorageKeys.StartOf(table, isLastSpace ? StoredName.Spaces : space + 1));
+
     public bool Hides(in ColdKey key) => Hides(StoredName.SpaceOf(key.Name), key.Partition);
 
     public bool Hides(int space, ushort partition)
@@ -51,7 +56,8 @@ internal sealed class StorePurge
     /// <param name="space">The space.</param>
     /// <param name="partitions">Whether each slice was dropped.</param>
     /// <param name="withDeadlines">Whether no slice is left in any space, so that the deadline index can go too.</param>
-    public void Request(int space, bool[] partitions, bool withDeadlines)
+    /// <param name="isLastSpace">Whether no later space has rows, so that the delete may run to the end of the tables.</param>
+    public void Request(int space, bool[] partitions, bool withDeadlines, bool isLastSpace = false)
     {
         lock (_lock)
         {
@@ -67,7 +73,7 @@ internal sealed class StorePurge
                 pending.RemoveAt(earlier);
             }
 
-            _pending = [.. pending, new Dropped(space, partitions, withDeadlines)];
+            _pending = [.. pending, new Dropped(space, partitions, withDeadlines, isLastSpace)];
         }
     }
 
@@ -76,13 +82,14 @@ internal sealed class StorePurge
     {
         for (; _begun < _pending.Length; _begun++)
         {
-            (int space, bool[] partitions, bool withDeadlines) = _pending[_begun];
+            (int space, bool[] partitions, bool withDeadlines, bool isLastSpace) = _pending[_begun];
             for (int to = 0; Array.IndexOf(partitions, true, to) is >= 0 and int from;)
             {
                 to = Array.IndexOf(partitions, false, from) is >= 0 and int kept ? kept : Limits.Partitions;
                 foreach (byte table in StorageKeys.TablesBySpace)
                 {
-                    batch.DeleteRange(StorageKeys.StartOf(table, space, from), StorageKeys.StartOf(table, space, to));
+                    (byte[] start, byte[] end) = RowsOf(table, space, from, to, isLastSpace);
+                    batch.DeleteRange(start, end);
                 }
             }
 
@@ -129,5 +136,5 @@ internal sealed class StorePurge
         return Math.Min(from, to);
     }
 
-    private sealed record Dropped(int Space, bool[] Partitions, bool WithDeadlines);
+    private sealed record Dropped(int Space, bool[] Partitions, bool WithDeadlines, bool IsLastSpace);
 }

@@ -96,7 +96,7 @@ internal sealed class SnapshotCall(KeyTypeCatalog types, SnapshotRecords records
         (long rank, long end) = (records.RankOf([kind.Tag]), EndOf(kind));
         return end - rank > kind.InsertionOrderMax
             ? null
-            : new InsertionCursor(call: null).Open(kind, () => rank < end ? records.PageAt(rank)[rank++] : null);
+            : SortedCopies.Read(call: null, kind, () => rank < end ? records.PageAt(rank)[rank++] : null);
     }
 
     public override ElementCursor ScanFrom(Key key, RecordKind kind, ulong position) => position <= uint.MaxValue

@@ -141,6 +141,9 @@ internal sealed class KeyspaceData
     /// <summary>Whether checkpoints bundle nothing and every collection is loaded as paged, so that tests with little data meet promotions.</summary>
     public bool PagesEagerly { get; init; }
 
+    /// <summary>No later space has keys, or can get any.</summary>
+    public int LastSpace => Partitions.Spaces.Append(Databases.Count - 1).Max();
+
     /// <summary>Whether a checkpoint has a batch for each partition, so that tests with few keys can interrupt it.</summary>
     public bool CommitsEachPartition { get; init; }
 

@@ -7,7 +7,7 @@ namespace Marekvs.Storage.Engine;
 /// <code>
 /// flags varint (1: some element is a counter, or once was) | n u8 | n x { tag u8, count varint } | digest u64 | payload bytes varint
 /// | under flag 2: a time before which no element expires, i64 | under flag 4: digest seed i64
-/// | under flag 128: the oldest stamp u64 | under flag 8: see Restamp
+/// | under flag 128: the oldest stamp u64 | under flag 256: length varint, CollectionEnds | under flag 8: see Restamp
 /// | under flag 16, in format 3: four unused bytes
 /// Flag 32 says that there are no rows of runs, and flag 64 that elements may be hidden.
 /// </code>
@@ -22,6 +22,7 @@ internal sealed record CollectionRow(
     private const int NoRunsFlag = 32;
     private const int HidesFlag = 64;
     private const int OldestFlag = 128;
+    private const int EndsFlag = 256;
 
     /// <inheritdoc cref="Collection.MayHide"/>
     public bool MayHide { get; init; }
@@ -40,6 +41,9 @@ internal sealed record CollectionRow(
 
     /// <summary>Whether loading it as paged need not look for <see cref="CollectionRuns"/>.</summary>
     public bool HasNoRuns { get; init; }
+
+    /// <summary>See <see cref="CollectionEnds"/>.</summary>
+    public byte[] Ends { get; init; } = [];
 
     /// <summary>Visible elements of all kinds.</summary>
     public long Elements => Counts.Sum(pair => pair.Count);
@@ -80,6 +84,7 @@ internal sealed record CollectionRow(
             NextDeadline = (flags & DeadlinesFlag) != 0 ? reader.ReadInt64() : Cell.NoDeadline,
             DigestSeed = (flags & SeedFlag) != 0 ? reader.ReadInt64() : 0,
             Oldest = (flags & OldestFlag) != 0 ? new Stamp(reader.ReadUInt64()) : Stamp.Zero,
+            Ends = (flags & EndsFlag) != 0 ? reader.ReadBytes(reader.ReadLength()).ToArray() : [],
             MayHide = (flags & HidesFlag) != 0,
             Restamp = (flags & RestampFlag) != 0 ? Restamp.Read(row[reader.Position..]) : null,
             HasNoRuns = (flags & NoRunsFlag) != 0,
@@ -90,7 +95,7 @@ internal sealed record CollectionRow(
     {
         row.WriteLength((HasCounters ? CountersFlag : 0) | (NextDeadline != Cell.NoDeadline ? DeadlinesFlag : 0) |
             (DigestSeed != 0 ? SeedFlag : 0) | (Restamp is null ? 0 : RestampFlag) |
-            (HasNoRuns ? NoRunsFlag : 0) | (MayHide ? HidesFlag : 0) | (Oldest == Stamp.Zero ? 0 : OldestFlag));
+            (HasNoRuns ? NoRunsFlag : 0) | (MayHide ? HidesFlag : 0) | (Oldest == Stamp.Zero ? 0 : OldestFlag) | (Ends.Length > 0 ? EndsFlag : 0));
         row.WriteByte((byte)Counts.Count);
         foreach ((byte tag, long count) in Counts)
         {
@@ -113,6 +118,12 @@ internal sealed record CollectionRow(
         if (Oldest != Stamp.Zero)
         {
             row.WriteUInt64(Oldest.Value);
+        }
+
+        if (Ends.Length > 0)
+        {
+            row.WriteLength(Ends.Length);
+            row.WriteBytes(Ends);
         }
 
         Restamp?.Write(row);

@@ -196,6 +196,7 @@ internal sealed class KeyReader(KeyspaceData data, IStore store, ElementReader e
         if (IsPaged(data, summary, skipsElements) || !TryReadElements(entry, attach(new Collection(data.Types))))
         {
             Collection paged = attach(Collection.Paged(data.Types, summary));
+            CollectionEnds.Load(paged, summary.Ends);
             if (!summary.HasNoRuns)
             {
                 ReadRuns(entry, paged);

@@ -157,7 +157,7 @@ internal sealed class KeyRows(KeyTypeCatalog types, int bundledMax, WriteBatch b
         _elements.Clear();
         if (elements.ObjectId != 0)
         {
-            CollectionRow.Of(elements).Write(_elements);
+            (CollectionRow.Of(elements) with { Ends = CollectionEnds.Encode(types, elements) }).Write(_elements);
             head.ObjectId = elements.ObjectId;
             head.Summary = _elements.Written;
         }

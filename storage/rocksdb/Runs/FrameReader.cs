@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Buffers.Binary;
 
 namespace Marekvs.Storage.RocksDb.Runs;
 
@@ -24,31 +23,23 @@ internal struct FrameReader(ReadBudget? budget) : IDisposable
     public ArraySegment<byte> Read(IRunFile file, long id, long offset, int length) => TryFill(file, offset, length) ? Open(file, id, offset, length) : ArraySegment<byte>.Empty;
 
     /// <summary>The same for a frame that follows the last one in its run.</summary>
-    public ArraySegment<byte> ReadNext(Run run, long offset, int length)
+    public ArraySegment<byte> ReadNext(IRunFile file, long id, long offset, int length, long fileBytes)
     {
         if (offset < _framesAt || offset + length > _framesAt + _length)
         {
-            int count = (int)Math.Clamp(Math.Min(2L * _length, ReadBytesMax), length, run.Bytes - offset);
-            if (!TryFill(run.File, offset, count))
+            int count = (int)Math.Clamp(Math.Min(2L * _length, ReadBytesMax), length, fileBytes - offset);
+            if (!TryFill(file, offset, count))
             {
                 return ArraySegment<byte>.Empty;
             }
 
             if (count == ReadBytesMax && budget is null)
             {
-                run.File.Prefetch(offset + count, ReadsAhead * ReadBytesMax);
+                file.Prefetch(offset + count, ReadsAhead * ReadBytesMax);
             }
         }
 
-        return Open(run.File, run.Id, offset, length);
-    }
-
-    public ArraySegment<byte> ReadValue(Run run, ArraySegment<byte> block, in BlockRow row)
-    {
-        ArraySegment<byte> value = block[row.ValueAt..row.End];
-        return row.Form == RowForm.Reference
-            ? Read(run.File, run.Id, BinaryPrimitives.ReadInt64LittleEndian(value), BinaryPrimitives.ReadInt32LittleEndian(value[sizeof(long)..]))
-            : value;
+        return Open(file, id, offset, length);
     }
 
     public void Dispose()

@@ -7,15 +7,15 @@ internal static class Lookup
     public static byte[]? Find(Run[] runs, ReadOnlySpan<byte> key, ReadBudget? budget)
     {
         ulong hash = SectionIndex.HashOf(key);
-        var frames = new FrameReader(budget);
+        (var blocks, var others) = (new FrameReader(budget), new FrameReader(budget));
         try
         {
             for (int i = runs.Length - 1; i >= 0 && budget is not { HasStalled: true }; i--)
             {
-                ArraySegment<byte> block = ReadBlock(runs[i], key, hash, ref frames);
+                ArraySegment<byte> block = ReadBlock(runs[i], key, hash, ref others, ref blocks);
                 if (BlockRow.Seek(block, key) is var row && row.KeyIn(block).SequenceEqual(key))
                 {
-                    return row.Form == RowForm.Tombstone ? null : frames.ReadValue(runs[i], block, row).ToArray();
+                    return row.Form == RowForm.Tombstone ? null : runs[i].ReadValue(block, row, ref others).ToArray();
                 }
 
                 if (KeyInterval.Find(runs[i].Footer.Deleted, key) is not null)
@@ -28,12 +28,13 @@ internal static class Lookup
         }
         finally
         {
-            frames.Dispose();
+            blocks.Dispose();
+            others.Dispose();
         }
     }
 
     /// <summary>The only block of a run that may have a key; empty if there is none.</summary>
-    private static ArraySegment<byte> ReadBlock(Run run, ReadOnlySpan<byte> key, ulong hash, ref FrameReader frames)
+    private static ArraySegment<byte> ReadBlock(Run run, ReadOnlySpan<byte> key, ulong hash, ref FrameReader indexes, ref FrameReader blocks)
     {
         if (!run.Footer.Keys.Contains(key))
         {
@@ -41,12 +42,8 @@ internal static class Lookup
         }
 
         int section = run.Footer.Separators.PartOf(key);
-        if (run.ReadIndex(section, ref frames, mayKeep: true) is not { Count: > 0 } encoded || (new SectionIndex(encoded) is var index && !index.MayContain(hash)))
-        {
-            return default;
-        }
-
-        (int start, int length) = index.Blocks[index.Separators.PartOf(key)];
-        return frames.Read(run.File, run.Id, run.Footer.Sections[section].Start + start, length);
+        return run.ReadIndex(section, ref indexes, mayKeep: true) is { Count: > 0 } encoded && new SectionIndex(encoded) is var index && index.MayContain(hash)
+            ? run.ReadBlock(section, index, index.Separators.PartOf(key), ref blocks, isForwardWalk: false)
+            : default;
     }
 }

@@ -1,19 +1,24 @@
+using System.Buffers.Binary;
+using System.Collections.Immutable;
+
 namespace Marekvs.Storage.RocksDb.Runs;
 
 /// <summary>An immutable file of rows in key order: its sections, and then its footer. It stays open while a layout refers to it.</summary>
-/// <remarks>Reading throws <see cref="IOException"/>, or <see cref="InvalidDataException"/> for damage.</remarks>
+/// <remarks>Reading throws <see cref="IOException"/>; for damage, <see cref="RunDamageException"/>. What is read is empty if the reader's budget has stalled.</remarks>
 internal sealed class Run(long id, IRunFile file, long bytes, RunFooter footer, IndexMemory memory)
 {
     private readonly byte[]?[] _indexes = new byte[]?[footer.Sections.Length];
+    private ImmutableArray<KeyInterval> _damage = [];
     private int _references = 1;
 
     public long Id => id;
 
-    public IRunFile File => file;
-
     public long Bytes => bytes;
 
     public RunFooter Footer => footer;
+
+    /// <summary>The keys of the frames that have failed their checksums since it was opened.</summary>
+    public ImmutableArray<KeyInterval> Damage => _damage;
 
     public static Run Open(IRunFiles files, long id, long footerAt, long bytes, IndexMemory memory)
     {
@@ -64,15 +69,59 @@ internal sealed class Run(long id, IRunFile file, long bytes, RunFooter footer, 
             return kept;
         }
 
-        ref readonly Section place = ref footer.Sections[section];
-        ArraySegment<byte> index = frames.Read(file, id, place.IndexAt, place.IndexBytes);
-        if (mayKeep && index.Count > 0 && memory.Admits(index.Count, footer.HasFilters) &&
-            Interlocked.CompareExchange(ref _indexes[section], index.ToArray(), null) is null)
+        try
         {
-            memory.Add(index.Count);
-        }
+            ArraySegment<byte> index = frames.Read(file, id, footer.Sections[section].IndexAt, footer.Sections[section].IndexBytes);
+            if (mayKeep && index.Count > 0 && memory.Admits(index.Count, footer.HasFilters) &&
+                Interlocked.CompareExchange(ref _indexes[section], index.ToArray(), null) is null)
+            {
+                memory.Add(index.Count);
+            }
 
-        return index;
+            return index;
+        }
+        catch (InvalidDataException e)
+        {
+            throw NoteDamage(e, footer.Separators.KeysOf(section, footer.Keys));
+        }
+    }
+
+    /// <summary>The rows of a block. A forward walk reads ahead.</summary>
+    public ArraySegment<byte> ReadBlock(int section, scoped in SectionIndex index, int block, ref FrameReader frames, bool isForwardWalk)
+    {
+        (long offset, int length) = (footer.Sections[section].Start + index.Blocks[block].Start, index.Blocks[block].Length);
+        try
+        {
+            return isForwardWalk ? frames.ReadNext(file, id, offset, length, bytes) : frames.Read(file, id, offset, length);
+        }
+        catch (InvalidDataException e)
+        {
+            throw NoteDamage(e, index.Separators.KeysOf(block, footer.Separators.KeysOf(section, footer.Keys)));
+        }
+    }
+
+    /// <param name="block">It must not come from the same reader.</param>
+    /// <param name="row">One of its rows.</param>
+    /// <param name="frames">Reads a long value.</param>
+    public ArraySegment<byte> ReadValue(ArraySegment<byte> block, in BlockRow row, ref FrameReader frames)
+    {
+        ArraySegment<byte> value = block[row.ValueAt..row.End];
+        try
+        {
+            return row.Form == RowForm.Reference
+                ? frames.Read(file, id, BinaryPrimitives.ReadInt64LittleEndian(value), BinaryPrimitives.ReadInt32LittleEndian(value[sizeof(long)..]))
+                : value;
+        }
+        catch (InvalidDataException e)
+        {
+            throw NoteDamage(e, new KeyInterval(row.KeyIn(block).ToArray(), [.. row.KeyIn(block), 0]));
+        }
+    }
+
+    private RunDamageException NoteDamage(InvalidDataException cause, KeyInterval keys)
+    {
+        ImmutableInterlocked.Update(ref _damage, known => [.. KeyInterval.Union([.. known, keys])]);
+        return new RunDamageException(cause.Message, keys);
     }
 
     private long EndBefore(byte[] key) => footer.Sections[footer.Separators.PartBefore(key)].End;

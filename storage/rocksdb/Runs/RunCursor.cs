@@ -35,10 +35,10 @@ internal sealed class RunCursor(Run run, Walk walk, KeyInterval[] hidden) : IDis
     private SectionIndex Index => new(_index);
 
     /// <summary>Sets <see cref="Value"/>, which is valid until the next step.</summary>
-    public void LoadValue() => _value = _valueFrames.ReadValue(run, _block, _row);
+    public void LoadValue() => _value = run.ReadValue(_block, _row, ref _valueFrames);
 
     /// <summary>Goes to the first row.</summary>
-    public bool Start() => !LacksGroup() && Settle(Seek(walk.Reverse ? walk.Bounds.To : walk.Bounds.From));
+    public bool Start() => Move(walk.Reverse ? walk.Bounds.To : walk.Bounds.From);
 
     public bool MoveNext()
     {
@@ -48,7 +48,7 @@ internal sealed class RunCursor(Run run, Walk walk, KeyInterval[] hidden) : IDis
             _value = default;
         }
 
-        return Settle(Step());
+        return Move(from: null);
     }
 
     public void Dispose()
@@ -56,6 +56,22 @@ internal sealed class RunCursor(Run run, Walk walk, KeyInterval[] hidden) : IDis
         _indexFrames.Dispose();
         _blockFrames.Dispose();
         _valueFrames.Dispose();
+    }
+
+    /// <summary>A damaged frame is passed if none of its rows would be visited.</summary>
+    private bool Move(byte[]? from)
+    {
+        for (bool isFirst = from is not null; ; isFirst = false)
+        {
+            try
+            {
+                return !(isFirst && LacksGroup()) && Settle(from is null ? Step() : Seek(from));
+            }
+            catch (RunDamageException e) when (!walk.Bounds.Intersect(e.Keys).Except(hidden).Any())
+            {
+                from = walk.Reverse ? e.Keys.From : e.Keys.To;
+            }
+        }
     }
 
     private bool LacksGroup()
@@ -125,7 +141,9 @@ internal sealed class RunCursor(Run run, Walk walk, KeyInterval[] hidden) : IDis
     {
         if (section != _sectionAt)
         {
-            (_index, _sectionAt) = (run.ReadIndex(section, ref _indexFrames, mayKeep: _sectionAt < 0), section);
+            // A failed read overwrites the last index.
+            (bool isFirst, _sectionAt) = (_sectionAt < 0, -1);
+            (_index, _sectionAt) = (run.ReadIndex(section, ref _indexFrames, mayKeep: isFirst), section);
         }
 
         return _index.Count > 0;
@@ -133,9 +151,7 @@ internal sealed class RunCursor(Run run, Walk walk, KeyInterval[] hidden) : IDis
 
     private bool OpenBlock(int block)
     {
-        (int start, int length) = Index.Blocks[block];
-        long offset = run.Footer.Sections[_sectionAt].Start + start;
-        _block = walk.Reverse ? _blockFrames.Read(run.File, run.Id, offset, length) : _blockFrames.ReadNext(run, offset, length);
+        _block = run.ReadBlock(_sectionAt, Index, block, ref _blockFrames, isForwardWalk: !walk.Reverse);
         (_blockAt, _row) = (block, BlockRow.Gap(walk.Reverse ? _block.Count : 0));
         return _block.Count > 0;
     }

@@ -15,5 +15,9 @@ internal sealed record RunRange(KeyInterval Keys, Run[] Runs)
         return this with { Runs = newest.Footer.Keys.Overlaps(Keys) || (deleted.Length > 0 && kept.Length > 0) ? [.. kept, newest] : kept };
     }
 
+    /// <summary>The known damage in its runs that no newer run deletes.</summary>
+    public IEnumerable<KeyInterval> FindDamage() => Runs.SelectMany((run, at) =>
+        run.Damage.SelectMany(keys => Keys.Intersect(keys).Except(KeyInterval.Union(Runs.Skip(at + 1).SelectMany(static newer => newer.Footer.Deleted)))));
+
     private static bool IsDeleted(KeyInterval keys, KeyInterval[] deleted) => keys.IsEmpty || KeyInterval.Find(deleted, keys.From)?.Contains(keys) == true;
 }

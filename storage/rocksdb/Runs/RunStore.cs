@@ -110,6 +110,11 @@ internal sealed class RunStore : IStore
         ? new RunScan(_table.AcquireCommitted(), _table.Files, WalkOver(new KeyInterval(from.ToArray(), to.ToArray()), reverse, new ReadBudget()))
         : null;
 
+    public IReadOnlyList<(byte[] From, byte[] To)> FindDamage() =>
+        _table.Current is var layout && Array.Exists(layout.Runs, static run => !run.Damage.IsEmpty)
+            ? [.. layout.Ranges.SelectMany(static range => range.FindDamage()).Select(static keys => (keys.From, keys.To))]
+            : [];
+
     public void Commit(WriteBatch batch) => Write(batch, _others.Commit);
 
     public void Load(WriteBatch batch) => Write(batch, _others.Load);

@@ -48,6 +48,12 @@ internal readonly ref struct Separators
     /// <summary>The last part that has keys below one.</summary>
     public int PartBefore(ReadOnlySpan<byte> key) => Count(key, orderMax: -1);
 
+    /// <summary>The keys of a part, among those that are divided.</summary>
+    public KeyInterval KeysOf(int part, KeyInterval all) =>
+        new(part == 0 ? all.From : [.. _common, .. RestOf(part - 1)], part == _ends.Length ? all.To : [.. _common, .. RestOf(part)]);
+
+    private ReadOnlySpan<byte> RestOf(int separator) => _rests[(separator == 0 ? 0 : _ends[separator - 1]).._ends[separator]];
+
     private int Count(ReadOnlySpan<byte> key, int orderMax)
     {
         if (!key.StartsWith(_common))
@@ -60,8 +66,7 @@ internal readonly ref struct Separators
         while (low < high)
         {
             int middle = (low + high) >>> 1;
-            bool isCounted = _rests[(middle == 0 ? 0 : _ends[middle - 1]).._ends[middle]].SequenceCompareTo(key) <= orderMax;
-            (low, high) = isCounted ? (middle + 1, high) : (low, middle);
+            (low, high) = RestOf(middle).SequenceCompareTo(key) <= orderMax ? (middle + 1, high) : (low, middle);
         }
 
         return low;
