@@ -70,7 +70,7 @@ internal static class RocksDbSettings
             Form = SizeOrAuto,
         },
         new("compression", SettingKind.Text, "lz4", "How blocks on disk are compressed: none, lz4 or zstd. Sorted runs use lz4 for zstd too."),
-        new("keyRuns", SettingKind.Boolean, "true", "Move keys from RocksDB into sorted runs at startup, which are faster to read and write. A directory that has runs keeps them."),
+        new("keyRuns", SettingKind.Boolean, "true", "Move keys and collections from RocksDB into sorted runs at startup, which are faster to read and write. A directory that has runs keeps them."),
         new("compactionThreads", SettingKind.Number, "0", "Background compaction threads; 0: one for every four cores, with memory from the block cache."),
     ];
 

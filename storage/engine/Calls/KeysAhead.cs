@@ -78,6 +78,10 @@ public ref struct KeysAhead
         foreach (ref Address key in keys)
         {
             key.Index.PageOf(key.Hash).Fetch(ref lines);
+            if (key.Index.Counts.Cold > 0)
+            {
+                _data.ShardOf(KeyHash.PartitionOf(key.Hash)).StoredFilter.Fetch(key.Hash, ref lines);
+            }
         }
 
         lines.Issue();

@@ -87,11 +87,12 @@ internal sealed class MemoryBound(KeyspaceData data, long bytesMax)
     public void Unload(Shard shard)
     {
         // Two turns of the hand: the first finds out what is in use.
-        long steps = 2 * (shard.Hand.Steps + (shard.ResidentBytes / Collection.TrimBytesAtLeast));
+        long steps = 2 * StepsPerTurn(shard);
         for (bool isExceeded = true; steps >= 0 && isExceeded; steps -= StepsPerCall)
         {
             lock (shard.Lock)
             {
+                shard.Hand.Wake();
                 EvictExcess(shard);
                 isExceeded = IsFull(shard);
             }
@@ -175,6 +176,8 @@ internal sealed class MemoryBound(KeyspaceData data, long bytesMax)
         }
     });
 
+    private static long StepsPerTurn(Shard shard) => shard.Hand.Steps + (shard.ResidentBytes / Collection.TrimBytesAtLeast);
+
     /// <summary>What the keys of all shards may take.</summary>
     private long LimitOfAll()
     {
@@ -202,8 +205,9 @@ internal sealed class MemoryBound(KeyspaceData data, long bytesMax)
     private void Evict(Shard shard)
     {
         long limit = LimitOf(shard);
-        for (int i = 0; i < StepsPerCall && shard.ResidentBytes > limit; i++)
+        for (int i = 0; i < StepsPerCall && shard.ResidentBytes > limit && shard.Hand.IsPromising(shard.StoreVersion, StepsPerTurn(shard)); i++)
         {
+            long before = shard.ResidentBytes;
             EvictBlocks(shard);
             foreach (KeyEntry entry in shard.Hand.NextEntries())
             {
@@ -211,6 +215,11 @@ internal sealed class MemoryBound(KeyspaceData data, long bytesMax)
                 {
                     Evict(shard, entry, limit);
                 }
+            }
+
+            if (shard.ResidentBytes < before)
+            {
+                shard.Hand.Wake();
             }
         }
 

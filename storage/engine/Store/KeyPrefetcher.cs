@@ -64,15 +64,16 @@ internal sealed class KeyPrefetcher(KeyspaceData data, IStore store, KeyReader r
         }
     }
 
-    /// <remarks>A view goes into a block as it is. Validating its rows would cost as much as the read, and expanding and
-    /// encoding it several times that.</remarks>
+    /// <remarks>A plain value or a view goes into a block at once. Validating the rows of a view would cost as much as the read,
+    /// and expanding and encoding it several times that.</remarks>
     private void Admit(KeyEntry entry, bool isView, long version, bool mayEvict)
     {
         Shard shard = data.ShardOf(entry.Partition);
         lock (shard.Lock)
         {
             bool isCurrent = data.Resident.AdmitIfCurrent(shard, entry, version, mayEvict: false);
-            if (isView && entry.Index is not null && !shard.TryPack(entry, isUnchecked: true))
+            bool isPackedNow = entry.Index is not null && (isView || (mayEvict && entry is { IsCounted: true, Elements: null } && KeyPacking.IsCheapToOpen(entry)));
+            if (isPackedNow && !shard.TryPack(entry, isUnchecked: isView) && isView)
             {
                 shard.Drop(entry);
             }

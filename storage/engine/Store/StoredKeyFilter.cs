@@ -25,7 +25,8 @@ internal sealed class StoredKeyFilter(long roomAtFirst = StoredKeyFilter.UsualRo
     /// <summary>Keys that may be gone and still be in it, whatever there is.</summary>
     private const int GoneAtLeast = 128 * 1024;
 
-    private readonly List<ulong[]> _stages = [];
+    // From the newest, which has the most keys.
+    private ulong[][] _stages = [];
     private long _stageRoom = roomAtFirst;
     private long _room;
     private long _added;
@@ -56,7 +57,7 @@ internal sealed class StoredKeyFilter(long roomAtFirst = StoredKeyFilter.UsualRo
 
     public void Add(ulong hash)
     {
-        if (_room <= 0 && (_stages.Count == 0 || RoomLeft >= UsualRoom))
+        if (_room <= 0 && (_stages.Length == 0 || RoomLeft >= UsualRoom))
         {
             AddStage(_stageRoom);
             _stageRoom *= 4;
@@ -64,7 +65,7 @@ internal sealed class StoredKeyFilter(long roomAtFirst = StoredKeyFilter.UsualRo
 
         _room--;
         _added++;
-        ulong[] words = _stages[^1];
+        ulong[] words = _stages[0];
         (int block, ulong bits) = Place(hash, words);
         for (int i = 0; i < BitsSet; i++)
         {
@@ -82,6 +83,17 @@ internal sealed class StoredKeyFilter(long roomAtFirst = StoredKeyFilter.UsualRo
     }
 
     public bool MayContain(ulong hash) => !IsComplete || Matches(hash);
+
+    /// <summary>Prefetches what <see cref="MayContain"/> reads. Safe without the lock.</summary>
+    public void Fetch(ulong hash, ref Prefetches lines)
+    {
+        foreach (ulong[] words in _stages)
+        {
+            int block = Place(hash, words).Block;
+            lines.AddElement(words, block);
+            lines.AddElement(words, block + WordsPerBlock - 1);
+        }
+    }
 
     private bool Matches(ulong hash)
     {
@@ -113,7 +125,7 @@ internal sealed class StoredKeyFilter(long roomAtFirst = StoredKeyFilter.UsualRo
         room = room > UsualRoom && RoomLeft < 3 * room ? Math.Max(UsualRoom, RoomLeft) : room;
         HeapRoom.OfProcess.Pace(room * BitsPerKey / 8);
         var stage = new ulong[room * BitsPerKey / 64 / WordsPerBlock * WordsPerBlock];
-        _stages.Add(stage);
+        _stages = [stage, .. _stages];
         (_room, Bytes) = (room, Bytes + ((long)stage.Length * sizeof(ulong)));
     }
 

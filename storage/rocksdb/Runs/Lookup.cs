@@ -12,8 +12,7 @@ internal static class Lookup
         {
             for (int i = runs.Length - 1; i >= 0 && budget is not { HasStalled: true }; i--)
             {
-                ArraySegment<byte> block = ReadBlock(runs[i], key, hash, ref others, ref blocks);
-                if (BlockRow.Seek(block, key) is var row && row.KeyIn(block).SequenceEqual(key))
+                if (ReadBlock(runs[i], key, hash, ref others, ref blocks) is { Count: > 0 } block && BlockRow.Seek(block, key) is var row && row.KeyIn(block).SequenceEqual(key))
                 {
                     return row.Form == RowForm.Tombstone ? null : runs[i].ReadValue(block, row, ref others).ToArray();
                 }
@@ -42,8 +41,12 @@ internal static class Lookup
         }
 
         int section = run.Footer.Separators.PartOf(key);
-        return run.ReadIndex(section, ref indexes, mayKeep: true) is { Count: > 0 } encoded && new SectionIndex(encoded) is var index && index.MayContain(hash)
-            ? run.ReadBlock(section, index, index.Separators.PartOf(key), ref blocks, isForwardWalk: false)
-            : default;
+        if (run.ReadIndex(section, ref indexes, mayKeep: true) is not { Count: > 0 } encoded || !SectionIndex.MayContain(encoded, hash))
+        {
+            return default;
+        }
+
+        var index = new SectionIndex(encoded);
+        return run.ReadBlock(section, index, index.Separators.PartOf(key), ref blocks, isForwardWalk: false);
     }
 }

@@ -13,8 +13,11 @@ internal sealed class MergePolicy(long rangeBytesMin = 16 * 1024 * 1024)
     /// <summary>Commits wait for merges while a range has more runs.</summary>
     public const int RunsMax = 32;
 
-    /// <summary>A full merge is due when newer rows take or may replace this part of the oldest run's size.</summary>
+    /// <summary>A full merge is due when newer rows may replace this part of the oldest run.</summary>
     private const double ReplacedPart = 0.7;
+
+    /// <summary>Or when they take this multiple of its size, since they are not compressed.</summary>
+    private const double NewerPart = 1.2;
 
     private const int FullMergeRunsMin = 4;
     private const int MergedRunsMin = 8;
@@ -54,15 +57,16 @@ internal sealed class MergePolicy(long rangeBytesMin = 16 * 1024 * 1024)
         }
     }
 
-    private static Merge? ChooseFull(RunRange range, Dictionary<Run, long> used, ReclaimGoal goal, long freeBytes)
+    private Merge? ChooseFull(RunRange range, Dictionary<Run, long> used, ReclaimGoal goal, long freeBytes)
     {
         (Run oldest, Run[] newer, long bytes) = (range.Runs[0], range.Runs[1..], range.Bytes);
         double partOf(Run run) => (double)range.BytesOf(run) / Math.Max(1, run.Footer.Offset);
         double rowBytes = (double)oldest.Footer.Offset / Math.Max(1, oldest.Footer.Rows);
-        double replaced = Math.Max(newer.Sum(range.BytesOf), rowBytes * newer.Sum(run => partOf(run) * run.Footer.Rows));
+        double replaced = Math.Max(newer.Sum(range.BytesOf) * ReplacedPart / NewerPart, rowBytes * newer.Sum(run => partOf(run) * run.Footer.Rows));
         double deleted = (rowBytes * range.Runs.Sum(run => partOf(run) * run.Footer.Tombstones)) + DeletedBytes(range);
         double unused = range.Runs.Sum(run => (double)Math.Max(0, run.Footer.Offset - used[run]) * range.BytesOf(run) / Math.Max(1, used[run]));
-        bool isDue = range.Runs.Length >= FullMergeRunsMin && replaced + deleted >= ReplacedPart * range.BytesOf(oldest);
+        bool isDue = (range.Runs.Length >= FullMergeRunsMin && replaced + deleted >= ReplacedPart * range.BytesOf(oldest)) ||
+            (oldest.Footer.HasFilters && bytes >= rangeBytesMin / 2);
         bool reclaims = oldest.Id <= goal.LastId &&
             ((deleted + unused) * goal.GarbageShare > bytes || replaced * goal.ReplacedShare > range.BytesOf(oldest));
         return (isDue || reclaims) && bytes - deleted < freeBytes ? new Merge(range, IsFull: true) { Reclaims = reclaims } : null;

@@ -82,7 +82,7 @@ internal sealed class RunCursor(Run run, Walk walk, KeyInterval[] hidden) : IDis
         }
 
         int section = run.Footer.Separators.PartOf(walk.Bounds.From);
-        return section == run.Footer.Separators.PartBefore(walk.Bounds.To) && !(OpenSection(section) && Index.MayContain(group));
+        return section == run.Footer.Separators.PartBefore(walk.Bounds.To) && !(OpenSection(section) && SectionIndex.MayContain(_index, group));
     }
 
     private bool Settle(bool hasRow)

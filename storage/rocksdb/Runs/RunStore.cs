@@ -235,7 +235,11 @@ internal sealed class RunStore : IStore
                 return;
             }
 
-            _table.Commit(runs, range => [runs.Aggregate(range, static (older, run) => older.With(run))], manifest => write(OtherRows(batch, manifest)));
+            long fullBytes = _settings.Policy.RangeBytes(_table.Current.Bytes) / 2;
+            _table.Commit(
+                runs,
+                range => runs.Aggregate<Run, IEnumerable<RunRange>>([range], (parts, run) => parts.SelectMany(part => part.With(run, fullBytes))),
+                manifest => write(OtherRows(batch, manifest)));
         }
         catch (Exception e) when (RunFailure.Is(e))
         {

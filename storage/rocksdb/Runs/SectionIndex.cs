@@ -9,22 +9,18 @@ internal readonly record struct BlockPlace(int Start, int Length);
 
 /// <summary>
 /// Finds the blocks of one section of a run.
-/// <code>Separators of the blocks | { start u32 | length u32 } | Bloom filter, words of u64</code>
+/// <code>filter bytes u32 | Bloom filter, words of u64 | Separators of the blocks | { start u32 | length u32 }</code>
 /// The filter sets five bits of one word for each key and each group of keys, and may be absent.
 /// </summary>
 internal readonly ref struct SectionIndex
 {
     private const int FilterBitsPerKey = 12;
 
-    private readonly ReadOnlySpan<ulong> _filter;
-
     /// <param name="bytes">The encoded index.</param>
     public SectionIndex(ReadOnlySpan<byte> bytes)
     {
-        Separators = new Separators(bytes);
-        ReadOnlySpan<ulong> words = MemoryMarshal.Cast<byte, ulong>(Separators.After);
-        Blocks = MemoryMarshal.Cast<ulong, BlockPlace>(words[..Separators.Parts]);
-        _filter = words[Separators.Parts..];
+        Separators = new Separators(bytes[(sizeof(int) + MemoryMarshal.Read<int>(bytes))..]);
+        Blocks = MemoryMarshal.Cast<byte, BlockPlace>(Separators.After);
     }
 
     public Separators Separators { get; }
@@ -39,17 +35,25 @@ internal readonly ref struct SectionIndex
     /// <param name="hashes">Those of all keys and groups; empty for no filter.</param>
     public static void Write(RecordWriter to, List<byte[]> separators, ReadOnlySpan<BlockPlace> blocks, ReadOnlySpan<ulong> hashes)
     {
-        to.WriteBytes(Separators.Encode(separators));
-        to.WriteBytes(MemoryMarshal.AsBytes(blocks));
-        Span<ulong> filter = MemoryMarshal.Cast<byte, ulong>(to.Reserve(((hashes.Length * FilterBitsPerKey) + 63) / 64 * sizeof(ulong)));
+        int filterBytes = ((hashes.Length * FilterBitsPerKey) + 63) / 64 * sizeof(ulong);
+        to.WriteUInt32((uint)filterBytes);
+        Span<ulong> filter = MemoryMarshal.Cast<byte, ulong>(to.Reserve(filterBytes));
         filter.Clear();
         foreach (ulong hash in hashes)
         {
             filter[WordOf(hash, filter.Length)] |= BitsOf(hash);
         }
+
+        to.WriteBytes(Separators.Encode(separators));
+        to.WriteBytes(MemoryMarshal.AsBytes(blocks));
     }
 
-    public bool MayContain(ulong hash) => _filter.IsEmpty || (~_filter[WordOf(hash, _filter.Length)] & BitsOf(hash)) == 0;
+    /// <summary>Asks the filter of an encoded index. That touches only two of its cache lines.</summary>
+    public static bool MayContain(ReadOnlySpan<byte> index, ulong hash)
+    {
+        ReadOnlySpan<ulong> filter = MemoryMarshal.Cast<byte, ulong>(index.Slice(sizeof(int), MemoryMarshal.Read<int>(index)));
+        return filter.IsEmpty || (~filter[WordOf(hash, filter.Length)] & BitsOf(hash)) == 0;
+    }
 
     private static int WordOf(ulong hash, int words) => (int)(((uint)hash * (ulong)words) >> 32);
 

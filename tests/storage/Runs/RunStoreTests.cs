@@ -135,6 +135,23 @@ public sealed class RunStoreTests
     }
 
     [TestMethod]
+    public void Batches_InKeyOrder_AreMergedAboutOnce()
+    {
+        using RunStore store = _disk.OpenStore(rangeBytes: 256 * 1024);
+        long bytes = 0;
+        foreach (int[] some in Enumerable.Range(0, Keys).OrderBy(RowModel.KeyOf, ByteOrder.Instance).Chunk(Keys / 40))
+        {
+            WriteBatch batch = Batch(some, isDelete: false);
+            bytes += batch.ByteCount;
+            store.Commit(batch);
+        }
+
+        store.Flush();
+        Assert.IsLessThan(2 * bytes, _disk.WrittenBytes);
+        Assert.IsLessThan(bytes * 3 / 4, _disk.UsedBytes, "they are compressed");
+    }
+
+    [TestMethod]
     [DataRow(false)]
     [DataRow(true)]
     public void ReclaimDeleted_AfterMostRowsAreDeleted_ReturnsTheirSpace(bool asRange)
@@ -163,10 +180,10 @@ public sealed class RunStoreTests
         batch.Delete([SimulatedDisk.Table, 2]);
         store.Commit(batch);
         const string Block = "AF3573FF00000000" + "020410016162" + "02001002";
-        const string Index = "526A90D700000000" + "0000000000000000" + "0000000012000000" + "80200280200800A8";
-        const string Footer = "5EB08E7A00000000" + "020101" + "021001" + "03100200" + "08" + "0000000000000000" + "01" + "1220" + "01" + "021007" + "021008";
+        const string Index = "9FE26B5F00000000" + "08000000" + "80200280200800A8" + "0000000000000000" + "0000000012000000";
+        const string Footer = "C2FA99AA00000000" + "020101" + "021001" + "03100200" + "08" + "0000000000000000" + "01" + "1224" + "01" + "021007" + "021008";
         Assert.AreEqual(Block + Index + Footer, Convert.ToHexString(_disk.BytesOf(_disk.List().Single())));
-        Assert.AreEqual("02" + "01023257" + "01" + "01100112" + "0102", Convert.ToHexString(_disk.Others.Get([SimulatedDisk.Table])!));
+        Assert.AreEqual("02" + "0102365B" + "01" + "01100112" + "0102", Convert.ToHexString(_disk.Others.Get([SimulatedDisk.Table])!));
     }
 
     /// <summary>Writes every key once in each round, in 40 batches.</summary>
