@@ -441,6 +441,15 @@ public static class Limits
     /// <summary>Arguments at which such a command is sent: others wait while it runs.</summary>
     public const int ImportedArguments = 256;
 
+    /// <summary>The name and value of the largest string that <see cref="Services.IStringLoader"/> takes; it fits into a metadata row.</summary>
+    public const int LoadedStringBytesMax = 8000;
+
+    /// <summary>Strings at which an import sends such a load: others wait while it runs.</summary>
+    public const int LoadedStrings = 64 * 1024;
+
+    /// <summary>The same in bytes.</summary>
+    public const int LoadedBytes = 4 * 1024 * 1024;
+
     /// <summary>Bytes of small keys of an RDB file that are sorted by partition in memory.</summary>
     public const int SortedImportBytes = 8_000_000;
 

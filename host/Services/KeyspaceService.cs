@@ -8,7 +8,7 @@ namespace Marekvs.Host.Services;
 
 /// <param name="data">The keyspace.</param>
 /// <param name="openStore">Opens a store of the node's provider in a directory.</param>
-internal sealed class KeyspaceService(NodeKeyspace data, Func<string, IStore> openStore) : IKeyspaceCalls, IKeyspaceStatistics, IBackupSource
+internal sealed class KeyspaceService(NodeKeyspace data, Func<string, IStore> openStore) : IKeyspaceCalls, IKeyspaceStatistics, IBackupSource, IStringLoader
 {
     public int Databases => data.Keyspace.Databases;
 
@@ -33,6 +33,9 @@ internal sealed class KeyspaceService(NodeKeyspace data, Func<string, IStore> op
     public ulong ScanCursorOf(int partition) => ScanCursor.StartOf(partition);
 
     public ICallSequence Begin(int database) => new InnerCalls(data.Keyspace) { Database = database };
+
+    public bool TryLoad(int database, ReadOnlyMemory<byte> strings, CancellationToken cancellation) =>
+        data.Keyspace.StringLoader.TryLoad(database, strings, cancellation);
 
     public void CopyStore(string directory, CancellationToken cancellation)
     {

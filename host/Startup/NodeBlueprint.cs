@@ -305,6 +305,7 @@ internal sealed class NodeBlueprint : IAsyncDisposable
             .AddSingleton<IKeyspaceCalls>(keyspace)
             .AddSingleton<IKeyspaceStatistics>(keyspace)
             .AddSingleton<IBackupSource>(keyspace)
+            .AddSingleton<IStringLoader>(keyspace)
             .AddSingleton<ISnapshotSource>(snapshots)
             .AddSingleton<IJournalArchive>(snapshots)
             .AddSingleton<IRuntimeConfig>(Config)

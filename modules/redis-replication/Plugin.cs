@@ -5,4 +5,5 @@ using Marekvs.Modules.RedisReplication.Import;
 using Marekvs.Modules.RedisReplication.Replicas;
 using Marekvs.Modules.RedisReplication.Sharding;
 
-[assembly: MarekvsPlugin(typeof(ReplicationNode), typeof(FollowingModule), typeof(MasterModule), typeof(ImportCommands), typeof(ShareServer))]
+[assembly: MarekvsPlugin(
+    typeof(ReplicationNode), typeof(FollowingModule), typeof(MasterModule), typeof(ImportCommands), typeof(LoadModule), typeof(ShareServer))]

@@ -205,6 +205,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         _loader = new BulkLoader(
             _data, _context, store, journal, _tombstones, _rounds, _exchange,
             () => Backup.Retained != long.MaxValue || _data.HasReplicas, applyLock);
+        StringLoader = new StringLoader(_data, _context, store, journal, _rounds, locks, _refusals, _notifications, _tombstones, _changes);
         _whenFailed = Task.WhenAny(journal.WhenFailed, _rounds.WhenStoreFailed);
         var flushes = new FlushSweeper(_data, _context.Clears, _reader, _tombstones, _changes);
         _data.Unswept.SweepKey = flushes.Sweep;
@@ -310,6 +311,9 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
 
     /// <summary>Copies partitions for a backup of the cluster.</summary>
     public PartitionSnapshots Snapshots { get; }
+
+    /// <summary>Takes the strings of an import.</summary>
+    public IStringLoader StringLoader { get; }
 
     /// <summary>Null without <see cref="KeyspaceOptions.IsArchived"/>.</summary>
     public IJournalArchive? Archive => _archive;

@@ -39,6 +39,7 @@ using Marekvs.Modules.Tracking;
 [assembly: CompiledIn("features", "redis-replication", typeof(FollowingModule))]
 [assembly: CompiledIn("features", "redis-replication", typeof(MasterModule))]
 [assembly: CompiledIn("features", "redis-replication", typeof(ImportCommands))]
+[assembly: CompiledIn("features", "redis-replication", typeof(LoadModule))]
 [assembly: CompiledIn("features", "redis-replication", typeof(ShareServer))]
 [assembly: CompiledIn("features", "sentinel", typeof(SentinelService))]
 [assembly: CompiledIn("features", "server", typeof(InfoModule))]

@@ -112,6 +112,15 @@ internal sealed class ServerConnection : IDisposable
         return TextOf(ReadLine());
     }
 
+    /// <summary>The same with one large argument, which is not copied.</summary>
+    public string Ask(string command, ReadOnlySpan<byte> argument)
+    {
+        Write(Encoding.ASCII.GetBytes($"*2\r\n${command.Length}\r\n{command}\r\n${argument.Length}\r\n"));
+        Write(argument);
+        Write("\r\n"u8);
+        return TextOf(ReadLine());
+    }
+
     /// <summary>Asks what must not be refused.</summary>
     public string Require(params string[] command) => Ask(command) switch
     {

@@ -19,11 +19,16 @@ internal sealed class FileImport : IDisposable
     private long _savedAt;
     private long _refused;
 
-    public FileImport(RdbSource source, ServerConnection node, ImportProgress progress, Terminal terminal)
+    /// <param name="source">The file.</param>
+    /// <param name="node">The target.</param>
+    /// <param name="progress">What is done.</param>
+    /// <param name="terminal">Shows that.</param>
+    /// <param name="mayLoad">Whether to offer strings to the node's <see cref="LoadModule"/>.</param>
+    public FileImport(RdbSource source, ServerConnection node, ImportProgress progress, Terminal terminal, bool mayLoad)
     {
         (_source, _node, _progress, _terminal) = (source, node, progress, terminal);
         _pipeline = new CommandPipeline(node, NoteRefused);
-        _commands = new RdbCommands(source.File, Send, source.Survey.OwnsSlot, source.Survey.ReadsModule)
+        _commands = new RdbCommands(source.File, Send, source.Survey.OwnsSlot, source.Survey.ReadsModule, mayLoad ? TryLoad : null)
         {
             SortSpace = SortSpace.In(Path.GetTempPath()),
             Sorting = ReportProgress,
@@ -78,6 +83,15 @@ internal sealed class FileImport : IDisposable
         {
             ReportProgress();
         }
+    }
+
+    /// <remarks>If a node fails a load with an error, the commands that replace it will report the cause.</remarks>
+    private bool TryLoad(ReadOnlySpan<byte> strings)
+    {
+        _pipeline.Drain();
+        bool isLoaded = _node.Ask(LoadModule.Command, strings) == ":1";
+        ReportProgress();
+        return isLoaded;
     }
 
     /// <remarks>Saving also keeps the connection from being closed as idle.</remarks>

@@ -55,10 +55,13 @@ internal sealed class ImportTools(IToolCall call, Terminal terminal)
 
         // Lifts the limit on key names. If the user lacks the command, such keys are reported as left out.
         node.Ask("CLIENT", "CAPA", "import");
+
+        // A load makes all other clients wait, so it is only for a node that serves no data yet.
+        bool isEmpty = node.Ask("INFO", "keyspace") is ['$', .. string databases] && !databases.Contains("keys=", StringComparison.Ordinal);
         bool isWhole = true;
         foreach (RdbSource source in sources)
         {
-            using var import = new FileImport(source, node, progress, terminal);
+            using var import = new FileImport(source, node, progress, terminal, mayLoad: isEmpty);
             isWhole &= import.Run();
         }
 

@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Rdb;
+using Marekvs.Abstractions.Services;
 
 namespace Marekvs.Modules.RedisReplication.RdbReading;
 
@@ -30,10 +31,11 @@ internal sealed class RdbCommands : IDisposable
     /// <param name="receiver">Takes the commands.</param>
     /// <param name="ownsSlot">See <see cref="RdbFileReader.OwnsSlot"/>.</param>
     /// <param name="readsModule">See <see cref="RdbFileReader.ReadsModule"/>.</param>
-    public RdbCommands(Stream file, CommandReceiver receiver, Predicate<int>? ownsSlot = null, ModuleSupport? readsModule = null)
+    /// <param name="load">Is offered small strings before they become commands.</param>
+    public RdbCommands(Stream file, CommandReceiver receiver, Predicate<int>? ownsSlot = null, ModuleSupport? readsModule = null, StringLoad? load = null)
     {
         _file = new RdbFileReader(file) { OwnsSlot = ownsSlot, ReadsModule = readsModule };
-        _sorted = new SortedCommands(receiver, () => SortSpace.CreateFile());
+        _sorted = new SortedCommands(receiver, load, () => SortSpace.CreateFile());
         (_command, _whole) = (new CommandBuilder(receiver), new CommandBuilder(_sorted.Add));
         _elements = new ElementCommands(_file, _command);
     }
@@ -109,11 +111,8 @@ internal sealed class RdbCommands : IDisposable
             case RdbOpcode.ModuleData:
                 _command.Add("RDB.LOADAUX"u8).Add(input.ReadBytes((int)bytes)).Send();
                 break;
-            case RdbValueType.String when _file.Deadline == Cell.NoDeadline:
-                _whole.Add("SET"u8).Add(_file.Name).Add(input.ReadString()).Send();
-                break;
             case RdbValueType.String:
-                _whole.Add("SET"u8).Add(_file.Name).Add(input.ReadString()).Add("PXAT"u8).Add(_file.Deadline).Send();
+                SendString(new LoadedString(_file.Name, input.ReadString(), _file.Deadline));
                 break;
             case byte type when bytes > Limits.ImportedBytes ? ElementCommands.CanSplit(type) : ElementCommands.MustSplit(type):
                 SendInParts();
@@ -134,6 +133,18 @@ internal sealed class RdbCommands : IDisposable
     {
         Sorting?.Invoke();
         return _sorted.Bytes + SortedBytes <= SortSpace.Bytes && _sorted.TrySpill();
+    }
+
+    private void SendString(in LoadedString text)
+    {
+        if (text.IsSmall)
+        {
+            _sorted.Add(text);
+        }
+        else
+        {
+            StringCommands.Set(_whole, text);
+        }
     }
 
     private void SendInParts()

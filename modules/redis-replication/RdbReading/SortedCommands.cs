@@ -1,24 +1,31 @@
+using System.Buffers.Binary;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
+using Marekvs.Abstractions.Services;
 
 namespace Marekvs.Modules.RedisReplication.RdbReading;
 
 /// <summary>
-/// Sorts small commands that each create one key by partition, which is the order of a node's store. Plain strings are combined into MSETs.
+/// Sorts small strings, and small commands that each create one key, by partition, which is the order of a node's store.
 /// An empty partition is then usually filled before any of its keys is unloaded, so the node need not look them up on disk.
 /// </summary>
-internal sealed class SortedCommands(CommandReceiver receiver, Func<Stream> createFile) : IDisposable
+internal sealed class SortedCommands(CommandReceiver receiver, StringLoad? load, Func<Stream> createFile) : IDisposable
 {
     private const int None = -1;
+    private const int HeaderBytes = sizeof(int);
+    private const int LengthBits = 24;
+    private const int LengthMask = (1 << LengthBits) - 1;
 
     private readonly CommandBuilder _command = new(receiver);
-    private readonly CommandBuilder _strings = new(receiver);
+    private readonly StringCommands _strings = new(receiver, load);
     private readonly PartitionRuns _runs = new(createFile);
 
-    /// <summary>Each is the next one's start, a count of arguments and these with their lengths;
-    /// a plain string is its name and value alone.</summary>
+    /// <summary><code>
+    /// the next one's start u32 | item
+    /// item = its length u24 | 0 u8 | LoadedString,  or its length u24 | 1 u8 | the arguments with their lengths
+    /// </code></summary>
     private readonly RecordWriter _commands = new(kept: int.MaxValue) { Room = HeapRoom.OfProcess };
 
     /// <summary>Where the first of each partition begins.</summary>
@@ -44,19 +51,21 @@ internal sealed class SortedCommands(CommandReceiver receiver, Func<Stream> crea
             return;
         }
 
-        int first = args.Count == 3 && args[0].SequenceEqual("SET"u8) ? 1 : 0;
-        ref int start = ref _starts[KeyAddress.PartitionOf(args[1])];
-        (int next, start) = (start, _commands.Length);
-        _commands.WriteUInt32((uint)next);
-        _commands.WriteByte((byte)(args.Count - first));
-        for (int i = first; i < args.Count; i++)
+        int start = Begin(args[1]);
+        for (int i = 0; i < args.Count; i++)
         {
             _commands.WriteLength(args[i].Length);
             _commands.WriteBytes(args[i]);
         }
 
-        Bytes += _commands.Length - start;
-        Count++;
+        End(start, isCommand: true);
+    }
+
+    public void Add(in LoadedString text)
+    {
+        int start = Begin(text.Name);
+        text.Write(_commands);
+        End(start, isCommand: false);
     }
 
     /// <summary>Moves the commands in memory to disk.</summary>
@@ -101,6 +110,25 @@ internal sealed class SortedCommands(CommandReceiver receiver, Func<Stream> crea
 
     public void Dispose() => _runs.Dispose();
 
+    private static int LengthOf(ReadOnlySpan<byte> item) => BinaryPrimitives.ReadInt32LittleEndian(item) & LengthMask;
+
+    /// <returns>Where the item begins.</returns>
+    private int Begin(ReadOnlySpan<byte> name)
+    {
+        ref int start = ref _starts[KeyAddress.PartitionOf(name)];
+        (int next, start) = (start, _commands.Length);
+        _commands.WriteUInt64((uint)next);
+        return start + sizeof(uint);
+    }
+
+    private void End(int start, bool isCommand)
+    {
+        int length = _commands.Length - start;
+        BinaryPrimitives.WriteInt32LittleEndian(_commands.At(start, HeaderBytes), length | (isCommand ? 1 << LengthBits : 0));
+        Bytes += sizeof(uint) + length;
+        Count++;
+    }
+
     private void SendFromMemory()
     {
         foreach (ref int start in _starts.AsSpan())
@@ -124,31 +152,27 @@ internal sealed class SortedCommands(CommandReceiver receiver, Func<Stream> crea
     private ReadOnlySpan<byte> Next(scoped ref int start)
     {
         ReadOnlySpan<byte> rest = _commands.Written[start..];
-        var reader = new RecordReader(rest);
-        start = (int)reader.ReadUInt32();
-        for (int count = reader.ReadByte(); count > 0; count--)
-        {
-            reader.ReadBytes(reader.ReadLength());
-        }
-
-        return rest[sizeof(uint)..reader.Position];
+        start = BinaryPrimitives.ReadInt32LittleEndian(rest);
+        return rest.Slice(sizeof(uint), LengthOf(rest[sizeof(uint)..]));
     }
 
-    private void Send(ReadOnlySpan<byte> commands)
+    private void Send(ReadOnlySpan<byte> items)
     {
-        for (var reader = new RecordReader(commands); reader.Position < commands.Length; Count--)
+        for (; !items.IsEmpty; items = items[LengthOf(items)..], Count--)
         {
-            int count = reader.ReadByte();
-            CommandBuilder command = count != 2 ? _command : _strings.IsEmpty ? _strings.Add("MSET"u8) : _strings;
-            for (; count > 0; count--)
+            ReadOnlySpan<byte> content = items[HeaderBytes..LengthOf(items)];
+            if (items[HeaderBytes - 1] == 0)
             {
-                command.Add(reader.ReadBytes(reader.ReadLength()));
+                _strings.Add(content);
+                continue;
             }
 
-            if (command == _command || command.IsFull)
+            for (var reader = new RecordReader(content); reader.Remaining > 0;)
             {
-                command.Send();
+                _command.Add(reader.ReadBytes(reader.ReadLength()));
             }
+
+            _command.Send();
         }
     }
 }

@@ -1,4 +1,3 @@
-using System.IO.Hashing;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
 
@@ -52,7 +51,7 @@ internal sealed class KeyEntry : KeyHandle
     public ushort Partition { get; private set; }
 
     /// <summary>Hash of the name that is the same on every node.</summary>
-    public long DigestSeed => _digestSeed != 0 ? _digestSeed : _digestSeed = (long)XxHash3.HashToUInt64(NameSpan);
+    public long DigestSeed => _digestSeed != 0 ? _digestSeed : _digestSeed = RecordDigests.SeedOf(NameSpan);
 
     /// <summary>Whether a write has borrowed it; see <see cref="KeyLoans"/>.</summary>
     public bool IsBorrowed;

@@ -12,8 +12,12 @@ internal sealed class RecordDigests(KeyTypeCatalog types)
 
     /// <summary>Where a record is, as far as digests go.</summary>
     [MethodImpl(MethodImplOptions.NoInlining)]
-    public static ulong AddressOf(KeyEntry entry, ReadOnlySpan<byte> suffix) =>
-        XxHash3.HashToUInt64(suffix, entry.DigestSeed);
+    public static ulong AddressOf(KeyEntry entry, ReadOnlySpan<byte> suffix) => AddressOf(entry.DigestSeed, suffix);
+
+    public static ulong AddressOf(long seed, ReadOnlySpan<byte> suffix) => XxHash3.HashToUInt64(suffix, seed);
+
+    /// <summary>The <see cref="KeyEntry.DigestSeed"/> of a stored name.</summary>
+    public static long SeedOf(ReadOnlySpan<byte> name) => (long)XxHash3.HashToUInt64(name);
 
     /// <summary>What a key contributes.</summary>
     public ulong Of(KeyEntry entry)
