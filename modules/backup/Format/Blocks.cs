@@ -45,30 +45,36 @@ internal sealed class BlockWriter(IObjectStore store, string prefix)
 /// <param name="fetched">Is told the size of each.</param>
 internal sealed class BlockReader(IObjectStore store, Block[] blocks, Action<long>? fetched)
 {
-    private ReadOnlyMemory<byte> _rest;
+    private byte[] _content = [];
+    private int _at;
     private int _next;
 
     /// <summary>The rest of the file with the next record; empty at the end.</summary>
     /// <exception cref="InvalidDataException">The file is damaged.</exception>
-    public ReadOnlyMemory<byte> Peek()
+    public ReadOnlySpan<byte> Peek()
     {
-        if (_rest.IsEmpty && _next < blocks.Length)
+        if (_at == _content.Length && _next < blocks.Length)
         {
-            Block block = blocks[_next++];
-            byte[] file = store.Get(block.Key);
-            _rest = SealedFile.HashOf(file) == block.Sha256
-                ? SealedFile.Open(file, block.Key)
-                : throw new InvalidDataException($"{block.Key} is damaged: it is not the file that the backup wrote");
-            fetched?.Invoke(file.Length);
+            Fetch(blocks[_next++]);
         }
 
-        return _rest;
+        return _content.AsSpan(_at);
     }
 
-    public ReadOnlyMemory<byte> Take(int count)
+    public ArraySegment<byte> Take(int count)
     {
-        ReadOnlyMemory<byte> record = Peek().Length >= count ? _rest[..count] : throw new InvalidDataException("the backup's files do not match its index");
-        _rest = _rest[count..];
+        ArraySegment<byte> record = Peek().Length >= count ? new(_content, _at, count) : throw new InvalidDataException("the backup's files do not match its index");
+        _at += count;
         return record;
+    }
+
+    private void Fetch(Block block)
+    {
+        byte[] file = store.Get(block.Key);
+        _content = SealedFile.HashOf(file) == block.Sha256
+            ? SealedFile.Open(file, block.Key)
+            : throw new InvalidDataException($"{block.Key} is damaged: it is not the file that the backup wrote");
+        _at = 0;
+        fetched?.Invoke(file.Length);
     }
 }

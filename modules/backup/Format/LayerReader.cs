@@ -27,9 +27,9 @@ internal sealed class LayerReader
         Array.ForEach(_layers, static layer => layer.Advance());
     }
 
-    public ReadOnlySpan<byte> Key => _current!.Key.Span;
+    public ReadOnlySpan<byte> Key => _current!.Key;
 
-    public ReadOnlySpan<byte> Value => _current!.Value.Span;
+    public ReadOnlySpan<byte> Value => _current!.Value;
 
     public ulong ValueHash => _current!.Hash;
 
@@ -37,19 +37,17 @@ internal sealed class LayerReader
     {
         do
         {
-            ReadOnlyMemory<byte>? passed = _current?.Key;
+            _current?.Advance();
             _current = null;
             foreach (Cursor layer in _layers)
             {
-                if (passed is { } key && !layer.IsDone && layer.Key.Span.SequenceEqual(key.Span))
+                int order = layer.IsDone ? 1 : _current is null ? -1 : layer.Key.SequenceCompareTo(Key);
+                if (order == 0)
                 {
-                    layer.Advance();
+                    _current!.Advance();
                 }
 
-                if (!layer.IsDone && (_current is null || layer.Key.Span.SequenceCompareTo(Key) <= 0))
-                {
-                    _current = layer;
-                }
+                _current = order <= 0 ? layer : _current;
             }
         }
         while (_current is { IsDeleted: true });
@@ -59,33 +57,36 @@ internal sealed class LayerReader
 
     private sealed class Cursor(BlockReader index, BlockReader? values)
     {
+        private ArraySegment<byte> _key;
+        private ArraySegment<byte> _value;
+
         public bool IsDone { get; private set; }
 
         public bool IsDeleted { get; private set; }
 
-        public ReadOnlyMemory<byte> Key { get; private set; }
+        public ReadOnlySpan<byte> Key => _key;
 
-        public ReadOnlyMemory<byte> Value { get; private set; }
+        public ReadOnlySpan<byte> Value => _value;
 
         public ulong Hash { get; private set; }
 
         public void Advance()
         {
-            ReadOnlyMemory<byte> rest = index.Peek();
+            ReadOnlySpan<byte> rest = index.Peek();
             IsDone = rest.IsEmpty;
             if (IsDone)
             {
                 return;
             }
 
-            var reader = new RecordReader(rest.Span);
+            var reader = new RecordReader(rest);
             int keyLength = reader.ReadBytes(reader.ReadLength()).Length;
-            Key = rest.Slice(reader.Position - keyLength, keyLength);
-            int valueLength = (int)reader.ReadVarint() - 1;
+            int keyAt = reader.Position - keyLength;
+            int valueLength = (rest[reader.Position..] is [< 0x80, ..] ? reader.ReadByte() : (int)reader.ReadVarint()) - 1;
             IsDeleted = valueLength < 0;
             Hash = IsDeleted ? 0 : reader.ReadUInt64();
-            Value = IsDeleted || values is null ? default : values.Take(valueLength);
-            index.Take(reader.Position);
+            _value = IsDeleted || values is null ? default : values.Take(valueLength);
+            _key = index.Take(reader.Position).Slice(keyAt, keyLength);
         }
     }
 }

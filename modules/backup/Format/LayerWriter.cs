@@ -25,12 +25,13 @@ internal sealed class LayerWriter
     {
         ulong hash = RowHash.OfValue(value, _seed);
         Checksum += RowHash.OfRow(key, hash);
-        while (_hasBelow && _below.Key.SequenceCompareTo(key) < 0)
+        int order;
+        while ((order = _hasBelow ? _below.Key.SequenceCompareTo(key) : 1) < 0)
         {
             DeleteBelow();
         }
 
-        if (_hasBelow && _below.Key.SequenceEqual(key))
+        if (order == 0)
         {
             bool isUnchanged = _below.ValueHash == hash;
             _hasBelow = _below.MoveNext();

@@ -31,6 +31,9 @@ public sealed class SnapshotModule(
     private readonly NodeView _node = new(source, topology, maps);
     private readonly OpenSnapshot _snapshot = new(source, clients, time);
 
+    // Used under the snapshot's lock.
+    private readonly RecordWriter _page = new();
+
     private delegate Task<byte[]> Step(long client, byte[][] arguments, CancellationToken stopping);
 
     public string Name => "snapshot";
@@ -179,9 +182,15 @@ public sealed class SnapshotModule(
 
     private Step Read(Action<IPartitionSnapshot, RecordWriter> read) => (client, _, _) => Task.FromResult(_snapshot.Use(client, snapshot =>
     {
-        var page = new RecordWriter();
-        read(snapshot, page);
-        return Bulk(page.Written);
+        try
+        {
+            read(snapshot, _page);
+            return Bulk(_page.Written);
+        }
+        finally
+        {
+            _page.Clear();
+        }
     }));
 
     private Task<byte[]> Close(long client, byte[][] arguments, CancellationToken stopping)

@@ -12,7 +12,9 @@ internal sealed class BackupContent(IObjectStore store, Manifest backup)
 {
     public long Bytes => backup.ListBlocks().Sum(static block => block.Bytes);
 
-    public void Verify(Action<long> progress)
+    /// <param name="progress">Is told the size of each file.</param>
+    /// <param name="skipped">The number of first sources that the caller checks by reading them.</param>
+    public void Verify(Action<long> progress, int skipped = 0)
     {
         PartitionSet[] shares = Array.ConvertAll(backup.Sources, static source => source.ReadPartitions());
         if (shares.Sum(static share => share.Count) != Limits.Partitions || !shares.Aggregate(PartitionSet.None, static (all, share) => all.Union(share)).IsAll)
@@ -21,7 +23,7 @@ internal sealed class BackupContent(IObjectStore store, Manifest backup)
         }
 
         MapCodec.Read(backup.Maps);
-        Array.ForEach(backup.Sources, source => Read(source, target: null, progress));
+        Array.ForEach(backup.Sources[skipped..], source => Read(source, target: null, progress));
     }
 
     /// <param name="source">One of the backup's.</param>

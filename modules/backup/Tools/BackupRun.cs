@@ -76,7 +76,7 @@ internal sealed class BackupRun(IObjectStore store, NodeClient entry, ToolConsol
         }
 
         var layer = new LayerWriter(store, prefix, below, seed);
-        while (snapshot.Client.Call("SNAPSHOT", "ROWS") is [_, ..] rows)
+        snapshot.Client.ReadPages(["SNAPSHOT", "ROWS"], rows =>
         {
             for (var reader = new RecordReader(rows); reader.Remaining > 0;)
             {
@@ -84,7 +84,7 @@ internal sealed class BackupRun(IObjectStore store, NodeClient entry, ToolConsol
             }
 
             progress(rows.Length);
-        }
+        });
 
         snapshot.Client.Call("SNAPSHOT", "CLOSE");
         return new Source(snapshot.Node, PartitionCodec.Write(snapshot.Partitions), snapshot.Included, layer.Checksum, [.. below, layer.Complete()], journal.Complete());

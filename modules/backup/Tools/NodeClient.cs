@@ -16,6 +16,8 @@ internal sealed class TransientException(string message) : IOException(message);
 /// <summary>A blocking connection to a node. Every failure is an <see cref="IOException"/> that names the node.</summary>
 internal sealed class NodeClient : IDisposable
 {
+    private const int PagesAhead = 32;
+
     private static readonly TimeSpan ConnectWithin = TimeSpan.FromSeconds(10);
 
     /// <summary>A checkpoint may come before a reply.</summary>
@@ -57,12 +59,19 @@ internal sealed class NodeClient : IDisposable
     public byte[] Call(params string[] command) => Call(Array.ConvertAll(command, Encoding.UTF8.GetBytes));
 
     /// <returns>A string, or the digits of a number; of an array, its last element.</returns>
-    public byte[] Call(byte[][] command)
+    public byte[] Call(byte[][] command) => Pipeline(Encode(command), count: 1, Encoding.UTF8.GetString(command[0]));
+
+    /// <summary>Repeats a command until its reply is empty. It asks ahead, so the node works while a page is being used.</summary>
+    public void ReadPages(string[] command, Action<byte[]> use)
     {
-        var request = new RespWriter(capacity: 128);
-        request.Array(command.Length);
-        Array.ForEach(command, argument => request.Bulk(argument));
-        return Pipeline(request.Written, count: 1, Encoding.UTF8.GetString(command[0]));
+        byte[] request = [.. Encode(Array.ConvertAll(command, Encoding.UTF8.GetBytes))];
+        Pipeline([.. Enumerable.Repeat(request, PagesAhead).SelectMany(static bytes => bytes)], count: 0, command[0]);
+        while (Pipeline(request, count: 1, command[0]) is [_, ..] page)
+        {
+            use(page);
+        }
+
+        Pipeline([], PagesAhead, command[0]);
     }
 
     /// <summary>Sends commands together. After an error, the connection is of no further use if more replies were due.</summary>
@@ -86,6 +95,14 @@ internal sealed class NodeClient : IDisposable
         _socket.Dispose();
         _stream.Dispose();
         _replies?.Dispose();
+    }
+
+    private static ReadOnlySpan<byte> Encode(byte[][] command)
+    {
+        var request = new RespWriter(capacity: 128);
+        request.Array(command.Length);
+        Array.ForEach(command, argument => request.Bulk(argument));
+        return request.Written;
     }
 
     private void Open()

@@ -20,23 +20,22 @@ internal sealed class PartitionRuns(Func<Stream> createFile) : IDisposable
 
     /// <summary>Appends a run.</summary>
     /// <param name="sections">The number of its sections.</param>
-    /// <param name="write">Appends one of them to a buffer.</param>
+    /// <param name="sectionAt">Returns one of them.</param>
     /// <returns>False if the file cannot be written. Earlier runs stay readable.</returns>
-    public bool TryAdd(int sections, Action<int, RecordWriter> write)
+    public bool TryAdd(int sections, Func<int, ReadOnlySpan<byte>> sectionAt)
     {
         try
         {
             _file ??= createFile();
             long start = _file.Seek(0, SeekOrigin.End) + sizeof(int);
-            int firstLength = Append(_file, 0, write);
-            for (int section = 1; section < sections; section++)
+            for (int section = 0; section < sections; section++)
             {
-                Append(_file, section, write);
+                Append(_file, sectionAt(section));
             }
 
             _output.WriteUInt32(0);
             _file.Write(_output.Written);
-            _next.Add((start, firstLength));
+            _next.Add((start, sectionAt(0).Length));
             return true;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
@@ -71,20 +70,14 @@ internal sealed class PartitionRuns(Func<Stream> createFile) : IDisposable
 
     public void Dispose() => Clear();
 
-    /// <returns>The length of the section.</returns>
-    private int Append(Stream file, int section, Action<int, RecordWriter> write)
+    private void Append(Stream file, ReadOnlySpan<byte> section)
     {
-        int start = _output.Length;
-        _output.WriteUInt32(0);
-        write(section, _output);
-        int length = _output.Length - start - sizeof(int);
-        BinaryPrimitives.WriteInt32LittleEndian(_output.At(start, sizeof(int)), length);
+        _output.WriteUInt32((uint)section.Length);
+        _output.WriteBytes(section);
         if (_output.Length >= WriteBytes)
         {
             file.Write(_output.Written);
             _output.Clear();
         }
-
-        return length;
     }
 }

@@ -239,7 +239,7 @@ internal sealed class RdbFileReader
         ValueStart = Input.Position;
         RdbValueLayout.Skip(Input, IsKey ? ValueType : RdbValueType.String, Templates);
         ValueEnd = Input.Position;
-        if (FindObstacle() is not { } obstacle)
+        if ((ValueType == RdbValueType.String && OwnsSlot is null) || FindObstacle() is not { } obstacle)
         {
             return true;
         }

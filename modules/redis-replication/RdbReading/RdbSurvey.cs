@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Rdb;
 
@@ -89,7 +90,7 @@ internal sealed class RdbSurvey
 
     private void CountKey(long now)
     {
-        KeysByDatabase[_reader.Database] = KeysByDatabase.GetValueOrDefault(_reader.Database) + 1;
+        CollectionsMarshal.GetValueRefOrAddDefault(KeysByDatabase, _reader.Database, out _)++;
         KeysWithDeadline += _reader.Deadline == Cell.NoDeadline ? 0 : 1;
         KeysExpired += _reader.Deadline <= now ? 1 : 0;
         if (_reader.ValueEnd - _reader.ValueStart > Largest.Bytes)

@@ -10,36 +10,30 @@ namespace Marekvs.Modules.RedisReplication.RdbReading;
 /// <summary>
 /// Sorts small strings, and small commands that each create one key, by partition, which is the order of a node's store.
 /// An empty partition is then usually filled before any of its keys is unloaded, so the node need not look them up on disk.
+/// <code>item = twice the length of the rest, plus 1 for a command, u32 | a LoadedString, or the arguments with their lengths</code>
 /// </summary>
 internal sealed class SortedCommands(CommandReceiver receiver, StringLoad? load, Func<Stream> createFile) : IDisposable
 {
-    private const int None = -1;
     private const int HeaderBytes = sizeof(int);
-    private const int LengthBits = 24;
-    private const int LengthMask = (1 << LengthBits) - 1;
+
+    /// <summary>Twice a partition's share of what is sorted in memory.</summary>
+    private const int KeptBytes = 4096;
 
     private readonly CommandBuilder _command = new(receiver);
     private readonly StringCommands _strings = new(receiver, load);
     private readonly PartitionRuns _runs = new(createFile);
-
-    /// <summary><code>
-    /// the next one's start u32 | item
-    /// item = its length u24 | 0 u8 | LoadedString,  or its length u24 | 1 u8 | the arguments with their lengths
-    /// </code></summary>
-    private readonly RecordWriter _commands = new(kept: int.MaxValue) { Room = HeapRoom.OfProcess };
-
-    /// <summary>Where the first of each partition begins.</summary>
-    private readonly int[] _starts = [.. Enumerable.Repeat(None, Limits.Partitions)];
+    private readonly RecordWriter?[] _partitions = new RecordWriter?[Limits.Partitions];
+    private readonly RecordWriter _section = new() { Room = HeapRoom.OfProcess };
 
     /// <summary>Stays false until the receiver has taken the last.</summary>
     public bool IsEmpty => Bytes == 0;
 
-    /// <summary>The size of the commands since the last <see cref="Send()"/>, in memory and on disk.</summary>
+    /// <summary>The size of the items since the last <see cref="Send()"/>, in memory and on disk.</summary>
     public long Bytes { get; private set; }
 
-    public int BytesInMemory => _commands.Length;
+    public int BytesInMemory { get; private set; }
 
-    /// <summary>The number of commands that wait.</summary>
+    /// <summary>The number of items that wait.</summary>
     public long Count { get; private set; }
 
     /// <summary>Takes a command whose key stands behind its name. A large one is handed on at once.</summary>
@@ -51,34 +45,33 @@ internal sealed class SortedCommands(CommandReceiver receiver, StringLoad? load,
             return;
         }
 
-        int start = Begin(args[1]);
+        RecordWriter items = Begin(args[1], out int start);
         for (int i = 0; i < args.Count; i++)
         {
-            _commands.WriteLength(args[i].Length);
-            _commands.WriteBytes(args[i]);
+            items.WriteLength(args[i].Length);
+            items.WriteBytes(args[i]);
         }
 
-        End(start, isCommand: true);
+        End(items, start, isCommand: true);
     }
 
     public void Add(in LoadedString text)
     {
-        int start = Begin(text.Name);
-        text.Write(_commands);
-        End(start, isCommand: false);
+        RecordWriter items = Begin(text.Name, out int start);
+        text.Write(items);
+        End(items, start, isCommand: false);
     }
 
-    /// <summary>Moves the commands in memory to disk.</summary>
+    /// <summary>Moves the items in memory to disk.</summary>
     /// <returns>False if they stay, because the disk failed.</returns>
     public bool TrySpill()
     {
-        if (!_runs.TryAdd(Limits.Partitions, Copy))
+        if (!_runs.TryAdd(Limits.Partitions, InMemory))
         {
             return false;
         }
 
-        Array.Fill(_starts, None);
-        _commands.Clear();
+        ClearMemory();
         return true;
     }
 
@@ -89,87 +82,64 @@ internal sealed class SortedCommands(CommandReceiver receiver, StringLoad? load,
             return;
         }
 
-        if (_runs.Count == 0 || !TrySpill())
-        {
-            SendFromMemory();
-        }
-
         for (int partition = 0; partition < Limits.Partitions; partition++)
         {
             for (int run = 0; run < _runs.Count; run++)
             {
-                Send(_runs.ReadNext(run, buffer: _commands));
+                Send(_runs.ReadNext(run, _section));
             }
+
+            Send(InMemory(partition));
         }
 
         _strings.Send();
-        _commands.Clear();
+        ClearMemory();
         _runs.Clear();
         Bytes = 0;
     }
 
     public void Dispose() => _runs.Dispose();
 
-    private static int LengthOf(ReadOnlySpan<byte> item) => BinaryPrimitives.ReadInt32LittleEndian(item) & LengthMask;
-
-    /// <returns>Where the item begins.</returns>
-    private int Begin(ReadOnlySpan<byte> name)
+    private RecordWriter Begin(ReadOnlySpan<byte> name, out int start)
     {
-        ref int start = ref _starts[KeyAddress.PartitionOf(name)];
-        (int next, start) = (start, _commands.Length);
-        _commands.WriteUInt64((uint)next);
-        return start + sizeof(uint);
+        RecordWriter items = _partitions[KeyAddress.PartitionOf(name)] ??= new RecordWriter(kept: KeptBytes) { Room = HeapRoom.OfProcess };
+        start = items.Length;
+        items.Reserve(HeaderBytes);
+        return items;
     }
 
-    private void End(int start, bool isCommand)
+    private void End(RecordWriter items, int start, bool isCommand)
     {
-        int length = _commands.Length - start;
-        BinaryPrimitives.WriteInt32LittleEndian(_commands.At(start, HeaderBytes), length | (isCommand ? 1 << LengthBits : 0));
-        Bytes += sizeof(uint) + length;
+        int bytes = items.Length - start;
+        BinaryPrimitives.WriteInt32LittleEndian(items.At(start, HeaderBytes), ((bytes - HeaderBytes) << 1) | (isCommand ? 1 : 0));
+        BytesInMemory += bytes;
+        Bytes += bytes;
         Count++;
     }
 
-    private void SendFromMemory()
-    {
-        foreach (ref int start in _starts.AsSpan())
-        {
-            while (start != None)
-            {
-                Send(Next(ref start));
-            }
-        }
-    }
+    private ReadOnlySpan<byte> InMemory(int partition) => _partitions[partition] is { } items ? items.Written : [];
 
-    private void Copy(int partition, RecordWriter target)
+    private void ClearMemory()
     {
-        for (int start = _starts[partition]; start != None;)
-        {
-            target.WriteBytes(Next(ref start));
-        }
-    }
-
-    /// <summary>Returns a command, and advances to the next one of its partition.</summary>
-    private ReadOnlySpan<byte> Next(scoped ref int start)
-    {
-        ReadOnlySpan<byte> rest = _commands.Written[start..];
-        start = BinaryPrimitives.ReadInt32LittleEndian(rest);
-        return rest.Slice(sizeof(uint), LengthOf(rest[sizeof(uint)..]));
+        Array.ForEach(_partitions, static items => items?.Clear());
+        BytesInMemory = 0;
     }
 
     private void Send(ReadOnlySpan<byte> items)
     {
-        for (; !items.IsEmpty; items = items[LengthOf(items)..], Count--)
+        for (var reader = new RecordReader(items); reader.Remaining > 0; Count--)
         {
-            ReadOnlySpan<byte> content = items[HeaderBytes..LengthOf(items)];
-            if (items[HeaderBytes - 1] == 0)
+            uint header = reader.ReadUInt32();
+            ReadOnlySpan<byte> content = reader.ReadBytes((int)(header >> 1));
+            if (uint.IsEvenInteger(header))
             {
                 _strings.Add(content);
                 continue;
             }
 
-            for (var reader = new RecordReader(content); reader.Remaining > 0;)
+            for (var arguments = new RecordReader(content); arguments.Remaining > 0;)
             {
-                _command.Add(reader.ReadBytes(reader.ReadLength()));
+                _command.Add(arguments.ReadBytes(arguments.ReadLength()));
             }
 
             _command.Send();

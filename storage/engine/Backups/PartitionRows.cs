@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using Marekvs.Abstractions;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Storage;
@@ -9,6 +8,9 @@ namespace Marekvs.Storage.Engine;
 /// <summary>The rows that a store needs to open with only some partitions. Deadline rows and derived rows are left out.</summary>
 internal sealed class PartitionRows(IStore store, PartitionSet partitions) : IDisposable
 {
+    /// <summary>A page and its copies stay off the large object heap, whose garbage takes full collections.</summary>
+    private const int PageBytes = 60 * 1024;
+
     private readonly IStoreScan _rows = store.ScanOnce([], [DerivedKeys.Headers]);
 
     /// <summary>Objects that lie under another partition than their head, after a rename on a standalone node. Heads come first.</summary>
@@ -19,23 +21,29 @@ internal sealed class PartitionRows(IStore store, PartitionSet partitions) : IDi
     /// <summary>See <see cref="Abstractions.Services.IPartitionSnapshot.ReadRows"/>.</summary>
     public void Read(RecordWriter page)
     {
-        while (page.Length < Limits.ScanBatchBytes && (_hasMore = _hasMore && _rows.MoveNext()))
+        while (page.Length < PageBytes && (_hasMore = _hasMore && _rows.MoveNext()))
         {
-            if (IsWanted(_rows.Key))
+            ReadOnlySpan<byte> key = _rows.Key;
+            if (IsWanted(key))
             {
-                page.WriteLength(_rows.Key.Length);
-                page.WriteBytes(_rows.Key);
-                page.WriteLength(_rows.Value.Length);
-                page.WriteBytes(_rows.Value);
-                if (_rows.Key[0] == StorageKeys.Slices)
-                {
-                    Slice.ClearSequence(page.At(page.Length - _rows.Value.Length, _rows.Value.Length));
-                }
+                Write(page, key, _rows.Value);
             }
         }
     }
 
     public void Dispose() => _rows.Dispose();
+
+    private static void Write(RecordWriter page, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
+    {
+        page.WriteLength(key.Length);
+        page.WriteBytes(key);
+        page.WriteLength(value.Length);
+        page.WriteBytes(value);
+        if (key[0] == StorageKeys.Slices)
+        {
+            Slice.ClearSequence(page.At(page.Length - value.Length, value.Length));
+        }
+    }
 
     private bool IsWanted(ReadOnlySpan<byte> key) => key[0] switch
     {

@@ -78,8 +78,8 @@ internal sealed class StringLoader(
                 return true;
             }
 
-            rows.Complete(space, store, journal.Sequence + 1);
-            if (journal.TryAppend(rows.Body.Written, rows.Hashes.Count, dot.Stamp, context.ClosedStamp(first), dot.Origin) < 0)
+            if (!rows.TryComplete(space, store, journal.Sequence + 1) ||
+                journal.TryAppend(rows.Body.Written, rows.Hashes.Count, dot.Stamp, context.ClosedStamp(first), dot.Origin) < 0)
             {
                 return false;
             }
@@ -114,10 +114,12 @@ internal sealed class StringLoader(
         for (var reader = new RecordReader(strings); TryReadLive(ref reader, dot, out LoadedString text);)
         {
             KeyIdentity key = Identify(space, text.Name);
-            if (!text.IsSmall || Exists(space, key) || !rows.TryAdd(key, text, dot) || limit.Exceeds(rows.Hashes.Count, rows.Body.Length))
+            if (!text.IsSmall || Exists(space, key) || limit.Exceeds(rows.Hashes.Count, rows.Body.Length))
             {
                 return false;
             }
+
+            rows.Add(key, text, dot);
         }
 
         return true;

@@ -22,21 +22,16 @@ internal sealed class StringRows(KeyspaceData data, KeyType type)
     public WriteBatch Batch { get; } = new();
 
     /// <summary>One for each key.</summary>
-    public HashSet<ulong> Hashes { get; } = [];
+    public List<ulong> Hashes { get; } = [];
 
     public long FirstDeadline { get; private set; } = Cell.NoDeadline;
 
     public IEnumerable<(ushort Partition, Slice Added)> Slices =>
         _slices.Index().Where(static one => one.Item is not null).Select(static one => ((ushort)one.Index, one.Item!));
 
-    /// <returns>False if it has a key with that hash already.</returns>
-    public bool TryAdd(in KeyIdentity key, in LoadedString text, Dot dot)
+    public void Add(in KeyIdentity key, in LoadedString text, Dot dot)
     {
-        if (!Hashes.Add(key.Hash))
-        {
-            return false;
-        }
-
+        Hashes.Add(key.Hash);
         byte tag = type.Kind.Tag;
         int token = JournalEntry.BeginRecord(Body, key.Partition, key.Name, tag, element: default);
         int cellAt = Body.Length;
@@ -59,15 +54,15 @@ internal sealed class StringRows(KeyspaceData data, KeyType type)
 
         long seed = RecordDigests.SeedOf(key.Name);
         slice.Digest.Toggle((ulong)seed, _digests.Of(RecordDigests.AddressOf(seed, [tag]), tag, RecordState.Read(cell, _payload)));
-        return true;
     }
 
     /// <summary>Adds the slice rows, and sorts the batch.</summary>
     /// <param name="space">That of all keys.</param>
     /// <param name="store">It has all journal entries before this one.</param>
     /// <param name="sequence">The number of the entry.</param>
+    /// <returns>False if a key was added twice.</returns>
     /// <exception cref="StorageException">The store failed.</exception>
-    public void Complete(int space, IStore store, ulong sequence)
+    public bool TryComplete(int space, IStore store, ulong sequence)
     {
         foreach ((ushort partition, Slice added) in Slices)
         {
@@ -76,6 +71,13 @@ internal sealed class StringRows(KeyspaceData data, KeyType type)
         }
 
         Batch.Sort();
+        int distinct = 0;
+        for (WriteBatch.RowEnumerator rows = Batch.GetEnumerator(); rows.MoveNext();)
+        {
+            distinct++;
+        }
+
+        return distinct == Batch.Count;
     }
 
     public void Clear()

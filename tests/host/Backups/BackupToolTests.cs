@@ -60,6 +60,37 @@ public sealed class BackupToolTests : IDisposable
     }
 
     [TestMethod]
+    public async Task Restore_OfAnIncrementOfManyPages_HasItsWritesAndDeletes()
+    {
+        await using TestNode node = await TestNode.StartAsync(Basic);
+        using RedisConnection client = node.Connect();
+        string value = new('v', 5000);
+        Write(client, Enumerable.Range(0, 600).Select(i => $"SET {i} {value}"));
+        BackUp(node, First);
+        Write(client, Enumerable.Range(0, 200).Select(static i => i % 2 == 0 ? $"DEL {i}" : $"SET {i} changed"));
+        BackUp(node, Second);
+
+        Assert.AreEqual(ExitCodes.Success, Restore(node, Basic, "--replace"), $"{_output}");
+        Assert.IsTrue(Enumerable.Range(0, 600).All(
+            i => client.Run($"GET {i}") == (i >= 200 ? Testing.Resp.Bulk(value) : i % 2 == 0 ? Testing.Resp.Nil : Testing.Resp.Bulk("changed"))));
+    }
+
+    [TestMethod]
+    public async Task Restore_OfADamagedBackupOfOneNode_LeavesTheTargetAlone()
+    {
+        await using TestNode node = await TestNode.StartAsync(Basic);
+        using RedisConnection client = node.Connect();
+        Write(client, ["SET k old"]);
+        BackUp(node, First);
+        Write(client, ["SET k new"]);
+        await File.AppendAllTextAsync(Directory.GetFiles(Location, "*-values-*", SearchOption.AllDirectories)[0], "x");
+
+        Assert.AreNotEqual(ExitCodes.Success, Restore(node, Basic, "--replace"));
+        Assert.Contains("is damaged", $"{_output}");
+        Assert.AreEqual(Testing.Resp.Bulk("new"), client.Run("GET k"));
+    }
+
+    [TestMethod]
     public async Task Restore_OfKeyNamesAboveTheLimit_KeepsThem()
     {
         string[] modules = [.. Basic, "tally"];

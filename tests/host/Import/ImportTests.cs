@@ -190,6 +190,36 @@ public sealed class ImportTests : IDisposable
     }
 
     [TestMethod]
+    [TestCategory(Tier.Integration)]
+    [DataRow("PING", true)]
+    [DataRow("SET 1 replaced", false)]
+    [DataRow("ACL SETUSER default resetkeys ~[0-9]*", false)]
+    [DataRow("ACL SETUSER default -rdb.loadstrings", false)]
+    [DataRow("CONFIG SET notify-keyspace-events E$", false)]
+    public async Task Import_OfManyStrings_LoadsThemOnlyIntoAnUnusedNode(string before, bool isLoaded)
+    {
+        const int Keys = 4000;
+        await using TestNode node = await AclNode.StartAsync(("MAREKVS_STORAGE", "rocksdb"));
+        using RedisConnection client = node.Connect();
+        client.Do(before);
+        static string valueOf(int key) => new((char)('a' + (key % 26)), key == 1 ? 9000 : key % 60);
+        byte[] file = HandMadeRdb.File("REDIS0009", [
+            .. Enumerable.Range(0, Keys).SelectMany(key => (key % 10) switch
+            {
+                0 => new object[] { Set, $"{key}", 1, "m" },
+                2 => [Deadline, Later, Text, $"{key}", valueOf(key)],
+                _ => [Text, $"{key}", valueOf(key)],
+            }),
+        ]);
+
+        Run(0, file, [.. ImportTo(node), "-"]);
+        Assert.AreEqual(isLoaded, !client.Run("INFO commandstats").Contains("cmdstat_mset", StringComparison.Ordinal));
+        Assert.Contains($"db0:keys={Keys},expires={Keys / 10},", client.Run("INFO keyspace"));
+        Assert.AreEqual($":{Later}\r\n:1\r\n", client.Run("PEXPIRETIME 12") + client.Run("SCARD 10"));
+        Assert.IsTrue(Enumerable.Range(1, 300).All(key => key % 10 == 0 || client.Run($"GET {key}") == Testing.Resp.Bulk(valueOf(key))));
+    }
+
+    [TestMethod]
     public void SmallKeys_SortedInManyRounds_ComeOnce_AndCountAsSentOnlyThen()
     {
         const int Keys = 1000;
