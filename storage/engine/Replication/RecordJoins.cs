@@ -233,7 +233,7 @@ internal sealed class RecordJoins(
     /// <summary>Ends the process when a join fails halfway. It is in the journal and cannot be undone, and a checkpoint
     /// would make the half permanent; replay completes it.</summary>
     public static void Abort(OutOfMemoryException failure) =>
-        Environment.FailFast("Out of memory while applying a write of another node.", failure);
+        Environment.FailFast("Out of memory while applying a write that is in the journal.", failure);
 
     /// <summary>Joins a patch without copying any value. It makes nothing new that an old deadline could attach to, and
     /// its writer may know of a longer life than this node.</summary>

@@ -199,7 +199,7 @@ public sealed class ImportTests : IDisposable
     public async Task Import_OfManyStrings_LoadsThemOnlyIntoAnUnusedNode(string before, bool isLoaded)
     {
         const int Keys = 4000;
-        await using TestNode node = await AclNode.StartAsync(("MAREKVS_STORAGE", "rocksdb"));
+        await using TestNode node = await AclNode.StartAsync(("MAREKVS_STORAGE", "rocksdb"), ("MAREKVS_PLUGINS", PluginRoot.HostPlugins));
         using RedisConnection client = node.Connect();
         client.Do(before);
         static string valueOf(int key) => new((char)('a' + (key % 26)), key == 1 ? 9000 : key % 60);
