@@ -3,6 +3,7 @@ using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Rdb;
 using Marekvs.Host.Tests.Access;
 using Marekvs.Host.Tests.Following;
+using Marekvs.Host.Tests.Plugins;
 using Marekvs.Host.Tests.Startup;
 using Marekvs.Modules.RedisReplication.Import;
 using Marekvs.Modules.RedisReplication.RdbReading;
