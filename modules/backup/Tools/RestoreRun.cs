@@ -28,7 +28,8 @@ internal sealed class RestoreRun(IToolCall call, IObjectStore store, Manifest ba
         CheckTarget();
 
         // The first source is checked while it is rebuilt, which also precedes the first change.
-        _content.Verify(console.Progress("Verifying", backup.Sources.Skip(1).SelectMany(static source => source.ListBlocks()).Sum(static block => block.Bytes)), skipped: 1);
+        long laterBytes = backup.Sources.Skip(1).SelectMany(static source => source.ListBlocks()).Sum(static block => block.Bytes);
+        _content.Verify(console.Progress("Verifying", laterBytes), skipped: 1);
         ArchivedWrites? archive = Until is { } until ? ReadArchive(until) : null;
         byte[] maps = archive?.Maps ?? backup.Maps;
         Dictionary<byte[], byte[]> swaps = MapCodec.Read(maps).GetValueOrDefault(MapCodec.Swaps) ?? new(BytesComparer.Instance);

@@ -239,6 +239,8 @@ internal sealed class RdbFileReader
         ValueStart = Input.Position;
         RdbValueLayout.Skip(Input, IsKey ? ValueType : RdbValueType.String, Templates);
         ValueEnd = Input.Position;
+
+        // Most keys are strings, which only their slot can keep out.
         if ((ValueType == RdbValueType.String && OwnsSlot is null) || FindObstacle() is not { } obstacle)
         {
             return true;

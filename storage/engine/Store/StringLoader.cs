@@ -20,12 +20,26 @@ internal sealed class StringLoader(
     /// <summary>A load takes at most one in so many bytes of the bound of memory.</summary>
     private const int MemoryShare = 4;
 
+    // Consecutive loads share their buffers, which the garbage collector takes back after the import.
     private readonly WeakReference<StringRows?> _idleRows = new(null);
     private readonly RecordWriter _name = new();
 
     public bool TryLoad(int database, ReadOnlyMemory<byte> strings, CancellationToken cancellation) =>
         context.Cluster.IsAlone && store.CanLoad && data.Types.Single is { Name: "string" } type &&
         rounds.Between(() => TryLoadAlone(type, database, strings.Span), cancellation);
+
+    private static bool TryReadLive(scoped ref RecordReader reader, Dot dot, out LoadedString text)
+    {
+        for (text = default; reader.Remaining > 0;)
+        {
+            if ((text = LoadedString.Read(ref reader)).Deadline > dot.Stamp.UnixMilliseconds)
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
 
     private bool TryLoadAlone(KeyType type, int database, ReadOnlySpan<byte> strings)
     {
@@ -123,19 +137,6 @@ internal sealed class StringLoader(
         }
 
         return true;
-    }
-
-    private static bool TryReadLive(scoped ref RecordReader reader, Dot dot, out LoadedString text)
-    {
-        for (text = default; reader.Remaining > 0;)
-        {
-            if ((text = LoadedString.Read(ref reader)).Deadline > dot.Stamp.UnixMilliseconds)
-            {
-                return true;
-            }
-        }
-
-        return false;
     }
 
     private KeyIdentity Identify(int space, ReadOnlySpan<byte> name)

@@ -7,7 +7,6 @@ using Marekvs.Abstractions.Storage;
 namespace Marekvs.Storage.Engine;
 
 /// <summary>The journal entry and the rows that setting new strings under one dot makes, and what they add to their slices.</summary>
-/// <remarks>It is reused, because its buffers are large.</remarks>
 internal sealed class StringRows(KeyspaceData data, KeyType type)
 {
     private readonly RecordDigests _digests = new(data.Types);
