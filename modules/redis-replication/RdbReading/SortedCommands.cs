@@ -2,37 +2,33 @@ using Marekvs.Abstractions;
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
+using Marekvs.Abstractions.Services;
 
 namespace Marekvs.Modules.RedisReplication.RdbReading;
 
 /// <summary>
-/// Sorts small commands that each create one key by partition, which is the order of a node's store. Plain strings are combined into MSETs.
+/// Sorts small strings, and small commands that each create one key, by partition, which is the order of a node's store.
 /// An empty partition is then usually filled before any of its keys is unloaded, so the node need not look them up on disk.
 /// </summary>
-internal sealed class SortedCommands(CommandReceiver receiver, Func<Stream> createFile) : IDisposable
+/// <remarks>An item is a <see cref="LoadedString"/>, or if it is flagged, the arguments of a command with their lengths.</remarks>
+internal sealed class SortedCommands(CommandReceiver receiver, StringLoad? load, Func<Stream> createFile) : IDisposable
 {
-    private const int None = -1;
-
     private readonly CommandBuilder _command = new(receiver);
-    private readonly CommandBuilder _strings = new(receiver);
+    private readonly StringCommands _strings = new(receiver, load);
     private readonly PartitionRuns _runs = new(createFile);
-
-    /// <summary>Each is the next one's start, a count of arguments and these with their lengths;
-    /// a plain string is its name and value alone.</summary>
-    private readonly RecordWriter _commands = new(kept: int.MaxValue) { Room = HeapRoom.OfProcess };
-
-    /// <summary>Where the first of each partition begins.</summary>
-    private readonly int[] _starts = [.. Enumerable.Repeat(None, Limits.Partitions)];
+    private readonly PartitionBuffers _memory = new();
+    private readonly RecordWriter _item = new();
+    private readonly RecordWriter _section = new() { Room = HeapRoom.OfProcess };
 
     /// <summary>Stays false until the receiver has taken the last.</summary>
     public bool IsEmpty => Bytes == 0;
 
-    /// <summary>The size of the commands since the last <see cref="Send()"/>, in memory and on disk.</summary>
+    /// <summary>The size of the items since the last <see cref="Send()"/>, in memory and on disk.</summary>
     public long Bytes { get; private set; }
 
-    public int BytesInMemory => _commands.Length;
+    public int BytesInMemory => _memory.Bytes;
 
-    /// <summary>The number of commands that wait.</summary>
+    /// <summary>The number of items that wait.</summary>
     public long Count { get; private set; }
 
     /// <summary>Takes a command whose key stands behind its name. A large one is handed on at once.</summary>
@@ -44,32 +40,31 @@ internal sealed class SortedCommands(CommandReceiver receiver, Func<Stream> crea
             return;
         }
 
-        int first = args.Count == 3 && args[0].SequenceEqual("SET"u8) ? 1 : 0;
-        ref int start = ref _starts[KeyAddress.PartitionOf(args[1])];
-        (int next, start) = (start, _commands.Length);
-        _commands.WriteUInt32((uint)next);
-        _commands.WriteByte((byte)(args.Count - first));
-        for (int i = first; i < args.Count; i++)
+        for (int i = 0; i < args.Count; i++)
         {
-            _commands.WriteLength(args[i].Length);
-            _commands.WriteBytes(args[i]);
+            _item.WriteLength(args[i].Length);
+            _item.WriteBytes(args[i]);
         }
 
-        Bytes += _commands.Length - start;
-        Count++;
+        AddItem(args[1], isCommand: true);
     }
 
-    /// <summary>Moves the commands in memory to disk.</summary>
+    public void Add(in LoadedString text)
+    {
+        text.Write(_item);
+        AddItem(text.Name, isCommand: false);
+    }
+
+    /// <summary>Moves the items in memory to disk.</summary>
     /// <returns>False if they stay, because the disk failed.</returns>
     public bool TrySpill()
     {
-        if (!_runs.TryAdd(Limits.Partitions, Copy))
+        if (!_runs.TryAdd(Limits.Partitions, _memory.SectionOf))
         {
             return false;
         }
 
-        Array.Fill(_starts, None);
-        _commands.Clear();
+        _memory.Clear();
         return true;
     }
 
@@ -80,75 +75,48 @@ internal sealed class SortedCommands(CommandReceiver receiver, Func<Stream> crea
             return;
         }
 
-        if (_runs.Count == 0 || !TrySpill())
-        {
-            SendFromMemory();
-        }
-
         for (int partition = 0; partition < Limits.Partitions; partition++)
         {
             for (int run = 0; run < _runs.Count; run++)
             {
-                Send(_runs.ReadNext(run, buffer: _commands));
+                Send(_runs.ReadNext(run, _section));
             }
+
+            Send(_memory.SectionOf(partition));
         }
 
         _strings.Send();
-        _commands.Clear();
+        _memory.Clear();
         _runs.Clear();
         Bytes = 0;
     }
 
     public void Dispose() => _runs.Dispose();
 
-    private void SendFromMemory()
+    private void AddItem(ReadOnlySpan<byte> name, bool isCommand)
     {
-        foreach (ref int start in _starts.AsSpan())
-        {
-            while (start != None)
-            {
-                Send(Next(ref start));
-            }
-        }
+        Bytes += _memory.Add(KeyAddress.PartitionOf(name), isCommand, _item.Written);
+        Count++;
+        _item.Clear();
     }
 
-    private void Copy(int partition, RecordWriter target)
+    private void Send(ReadOnlySpan<byte> items)
     {
-        for (int start = _starts[partition]; start != None;)
+        for (var reader = new RecordReader(items); reader.Remaining > 0; Count--)
         {
-            target.WriteBytes(Next(ref start));
-        }
-    }
-
-    /// <summary>Returns a command, and advances to the next one of its partition.</summary>
-    private ReadOnlySpan<byte> Next(scoped ref int start)
-    {
-        ReadOnlySpan<byte> rest = _commands.Written[start..];
-        var reader = new RecordReader(rest);
-        start = (int)reader.ReadUInt32();
-        for (int count = reader.ReadByte(); count > 0; count--)
-        {
-            reader.ReadBytes(reader.ReadLength());
-        }
-
-        return rest[sizeof(uint)..reader.Position];
-    }
-
-    private void Send(ReadOnlySpan<byte> commands)
-    {
-        for (var reader = new RecordReader(commands); reader.Position < commands.Length; Count--)
-        {
-            int count = reader.ReadByte();
-            CommandBuilder command = count != 2 ? _command : _strings.IsEmpty ? _strings.Add("MSET"u8) : _strings;
-            for (; count > 0; count--)
+            ReadOnlySpan<byte> content = PartitionBuffers.ReadItem(ref reader, out bool isCommand);
+            if (!isCommand)
             {
-                command.Add(reader.ReadBytes(reader.ReadLength()));
+                _strings.Add(content);
+                continue;
             }
 
-            if (command == _command || command.IsFull)
+            for (var arguments = new RecordReader(content); arguments.Remaining > 0;)
             {
-                command.Send();
+                _command.Add(arguments.ReadBytes(arguments.ReadLength()));
             }
+
+            _command.Send();
         }
     }
 }

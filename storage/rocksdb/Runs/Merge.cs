@@ -61,7 +61,7 @@ internal sealed record Merge(RunRange Inputs, bool IsFull, int Pieces = 1)
         return Inputs.Keys.To;
     }
 
-    /// <summary>Meanwhile the range may have got newer runs, been split by a full merge, or lost the inputs to a delete.</summary>
+    /// <summary>Meanwhile the range may have got newer runs, been split, or lost the inputs to a delete.</summary>
     private IEnumerable<RunRange> Apply(RunRange range, List<Run> outputs, List<byte[]> bounds)
     {
         int at = Inputs.Keys.Contains(range.Keys) ? range.Runs.AsSpan().IndexOf(Inputs.Runs) : -1;
@@ -73,6 +73,6 @@ internal sealed record Merge(RunRange Inputs, bool IsFull, int Pieces = 1)
         Run[] newer = range.Runs[(at + Inputs.Runs.Length)..];
         return outputs.Count <= 1
             ? [range with { Runs = [.. range.Runs[..at], .. outputs, .. newer] }]
-            : outputs.Select((output, i) => new RunRange(new KeyInterval(bounds[i], bounds[i + 1]), [output, .. newer]));
+            : outputs.Select((output, i) => new RunRange(range.Keys.Intersect(new KeyInterval(bounds[i], bounds[i + 1])), [output, .. newer]));
     }
 }

@@ -3,6 +3,7 @@ using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Rdb;
 using Marekvs.Host.Tests.Access;
 using Marekvs.Host.Tests.Following;
+using Marekvs.Host.Tests.Plugins;
 using Marekvs.Host.Tests.Startup;
 using Marekvs.Modules.RedisReplication.Import;
 using Marekvs.Modules.RedisReplication.RdbReading;
@@ -187,6 +188,36 @@ public sealed class ImportTests : IDisposable
         client.Do("SELECT 0");
         Assert.AreEqual(":2\r\n:30000\r\n", client.Run("EXISTS waits last") + client.Run("LLEN list"));
         Assert.IsEmpty(Directory.GetFiles(_directory.Path));
+    }
+
+    [TestMethod]
+    [TestCategory(Tier.Integration)]
+    [DataRow("PING", true)]
+    [DataRow("SET 1 replaced", false)]
+    [DataRow("ACL SETUSER default resetkeys ~[0-9]*", false)]
+    [DataRow("ACL SETUSER default -rdb.loadstrings", false)]
+    [DataRow("CONFIG SET notify-keyspace-events E$", false)]
+    public async Task Import_OfManyStrings_LoadsThemOnlyIntoAnUnusedNode(string before, bool isLoaded)
+    {
+        const int Keys = 4000;
+        await using TestNode node = await AclNode.StartAsync(("MAREKVS_STORAGE", "rocksdb"), ("MAREKVS_PLUGINS", PluginRoot.HostPlugins));
+        using RedisConnection client = node.Connect();
+        client.Do(before);
+        static string valueOf(int key) => new((char)('a' + (key % 26)), key == 1 ? 9000 : key % 60);
+        byte[] file = HandMadeRdb.File("REDIS0009", [
+            .. Enumerable.Range(0, Keys).SelectMany(key => (key % 10) switch
+            {
+                0 => new object[] { Set, $"{key}", 1, "m" },
+                2 => [Deadline, Later, Text, $"{key}", valueOf(key)],
+                _ => [Text, $"{key}", valueOf(key)],
+            }),
+        ]);
+
+        Run(0, file, [.. ImportTo(node), "-"]);
+        Assert.AreEqual(isLoaded, !client.Run("INFO commandstats").Contains("cmdstat_mset", StringComparison.Ordinal));
+        Assert.Contains($"db0:keys={Keys},expires={Keys / 10},", client.Run("INFO keyspace"));
+        Assert.AreEqual($":{Later}\r\n:1\r\n", client.Run("PEXPIRETIME 12") + client.Run("SCARD 10"));
+        Assert.IsTrue(Enumerable.Range(1, 300).All(key => key % 10 == 0 || client.Run($"GET {key}") == Testing.Resp.Bulk(valueOf(key))));
     }
 
     [TestMethod]
