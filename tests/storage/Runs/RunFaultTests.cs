@@ -154,8 +154,9 @@ public sealed class RunFaultTests
     [TestMethod]
     public void Damage_WhoseReportedRangeIsDeleted_LeavesAllOtherRows()
     {
+        const long UnmergedBytes = 16 * 1024 * 1024;
         byte[][] keys = [.. Enumerable.Range(0, 22_000).Select(RowModel.KeyOf).Order(ByteOrder.Instance)];
-        using (RunStore store = _disk.OpenStore())
+        using (RunStore store = _disk.OpenStore(rangeBytes: UnmergedBytes))
         {
             store.Commit(BatchOf(keys));
         }
@@ -167,7 +168,7 @@ public sealed class RunFaultTests
         foreach (long at in footer.Sections.SelectMany(section => new[] { section.Start, random.NextInt64(section.Start, section.IndexAt), section.IndexAt - 1, section.IndexAt }))
         {
             _disk.BytesOf(id)[at] ^= 1;
-            using RunStore store = _disk.CutPower(random).OpenStore();
+            using RunStore store = _disk.CutPower(random).OpenStore(rangeBytes: UnmergedBytes);
             Assert.ThrowsExactly<StorageException>(() => Count(store, reverse: at % 2 == 0));
             (byte[] from, byte[] to) = store.FindDamage().Single();
             byte[][] lost = Array.FindAll(keys, key => ByteOrder.Instance.Compare(key, from) >= 0 && ByteOrder.Instance.Compare(key, to) < 0);
