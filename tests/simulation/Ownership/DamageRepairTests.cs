@@ -141,6 +141,23 @@ public sealed class DamageRepairTests
     }
 
     [TestMethod]
+    public void Node_WhoseDonorIsLost_ServesItsOtherPartitionsWhenSharded()
+    {
+        using MovingCluster cluster = Form();
+        SimulatedNode node = cluster.Nodes[0];
+        string[] keys = [.. cluster.Keys("damaged").DistinctBy(MovingCluster.PartitionOf).Take(2)];
+        Array.ForEach(keys, key => cluster.Run(node, "SET", key, "1"));
+        Damage(cluster, node, keys[0]);
+        node.Keeps = Keeping.Part;
+        Restart(cluster, node);
+        cluster.Kill(cluster.Nodes[1]);
+        cluster.Await(() => cluster.Active.Contains(node));
+
+        Assert.StartsWith("-CLUSTERDOWN", cluster.Run(node, "GET", keys[0]).Text);
+        Assert.AreEqual("1", cluster.Run(node, "GET", keys[1]).Text);
+    }
+
+    [TestMethod]
     [DataRow(false)]
     [DataRow(true)]
     public void Discard_WhoseCheckpointIsCutShort_IsReplayed(bool storesRows)
