@@ -67,7 +67,8 @@ internal sealed partial class ServerProcess : IDisposable
     }
 
     /// <summary>The size of a node's table files, which hold its data after a checkpoint.</summary>
-    public long TableBytes => _directory.EnumerateFiles("*.sst", SearchOption.AllDirectories).Sum(static file => file.Length);
+    public long TableBytes =>
+        _directory.EnumerateFiles("*", SearchOption.AllDirectories).Where(static file => file.Extension is ".sst" or ".run").Sum(static file => file.Length);
 
     /// <summary>The highest resident set size so far.</summary>
     public long PeakBytes

@@ -187,8 +187,8 @@ public sealed class FullDiskTests
         });
 
         await Eventually.HoldsAsync("the space is back", TimeSpan.FromMinutes(2), () =>
-            new DirectoryInfo(Path.Combine(disk, "data")).EnumerateFiles("*.sst", SearchOption.AllDirectories)
-                .Sum(static file => file.Exists ? file.Length : 0) < Keys * ValueBytes / 3);
+            new DirectoryInfo(Path.Combine(disk, "data")).EnumerateFiles("*", SearchOption.AllDirectories)
+                .Sum(static file => file is { Extension: ".sst" or ".run", Exists: true } ? file.Length : 0) < Keys * ValueBytes / 3);
         await RecoversAsync(node, writer => !Set(writer, Keys).IsError && !writer.Call("SAVE").IsError, reader =>
             Array.ForEach(kept, number => SampleData.AssertAllThere(reader, number, 1, ValueBytes)));
     }
