@@ -75,3 +75,6 @@ internal readonly record struct BlockRow(int Start, int KeyAt, int ValueAt, int 
         return row;
     }
 }
+
+/// <summary>A compressed block that a merge can copy, because all its rows are inline and stay as they are.</summary>
+internal readonly record struct WholeBlock(ArraySegment<byte> Frame, ArraySegment<byte> Content, int Rows, BlockRow Last);

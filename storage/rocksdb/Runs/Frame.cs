@@ -40,6 +40,14 @@ internal static class Frame
         return length > 0;
     }
 
+    /// <summary>Writes a frame of another run.</summary>
+    public static void Copy(RecordWriter to, ReadOnlySpan<byte> frame, long seed)
+    {
+        Span<byte> copy = to.Reserve(frame.Length);
+        frame.CopyTo(copy);
+        BinaryPrimitives.WriteUInt32LittleEndian(copy, ChecksumOf(copy, seed));
+    }
+
     public static bool IsIntact(ReadOnlySpan<byte> frame, long seed) => BinaryPrimitives.ReadUInt32LittleEndian(frame) == ChecksumOf(frame, seed);
 
     /// <summary>Zero if its content is not compressed.</summary>

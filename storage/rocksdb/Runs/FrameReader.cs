@@ -20,6 +20,9 @@ internal struct FrameReader(ReadBudget? budget) : IDisposable
     private long _framesAt;
     private int _length;
 
+    /// <summary>The last frame as it is stored.</summary>
+    public ArraySegment<byte> Last { readonly get; private set; }
+
     public ArraySegment<byte> Read(IRunFile file, long id, long offset, int length) => TryFill(file, offset, length) ? Open(file, id, offset, length) : ArraySegment<byte>.Empty;
 
     /// <summary>The same for a frame that follows the last one in its run.</summary>
@@ -46,7 +49,7 @@ internal struct FrameReader(ReadBudget? budget) : IDisposable
     {
         Return(ref _frames);
         Return(ref _content);
-        _length = 0;
+        (_length, Last) = (0, default);
     }
 
     private static byte[] Reserve(ref byte[]? buffer, int length)
@@ -88,7 +91,7 @@ internal struct FrameReader(ReadBudget? budget) : IDisposable
 
     private ArraySegment<byte> Open(IRunFile file, long id, long offset, int length)
     {
-        var frame = new ArraySegment<byte>(_frames!, (int)(offset - _framesAt), length);
+        ArraySegment<byte> frame = Last = new ArraySegment<byte>(_frames!, (int)(offset - _framesAt), length);
         if (!Frame.IsIntact(frame, Frame.SeedOf(id, offset)))
         {
             throw new InvalidDataException($"the checksum at offset {offset} of {file.Name} does not match");

@@ -54,8 +54,15 @@ internal sealed record Merge(RunRange Inputs, bool IsFull, int Pieces = 1)
                 return end;
             }
 
-            row.LoadValue();
-            writer.Add(row.Key, row.Value, row.IsTombstone);
+            if (rows.FindWholeBlock() is { } block && writer.TryAdd(block))
+            {
+                row.Pass(block);
+            }
+            else
+            {
+                row.LoadValue();
+                writer.Add(row.Key, row.Value, row.IsTombstone);
+            }
         }
 
         return Inputs.Keys.To;

@@ -50,6 +50,10 @@ internal sealed class MergedCursor : IDisposable
         return Current = _first < _cursors.Length && _walk.Budget is not { HasStalled: true } ? _cursors[_first] : null;
     }
 
+    /// <summary>The <see cref="RunCursor.FindWholeBlock"/> of the current row, if no other run has a row within it.</summary>
+    public WholeBlock? FindWholeBlock() => Current!.FindWholeBlock() is { } block &&
+        (_first + 1 == _cursors.Length || _cursors[_first + 1].Key.SequenceCompareTo(block.Last.KeyIn(block.Content)) > 0) ? block : null;
+
     public void Dispose()
     {
         for (Current = null; _first < _cursors.Length; _first++)

@@ -51,6 +51,28 @@ internal sealed class RunCursor(Run run, Walk walk, KeyInterval[] hidden) : IDis
         return Move(from: null);
     }
 
+    /// <summary>The compressed block at whose start a forward walk stands, if it visits all its rows, and they are inline.</summary>
+    public WholeBlock? FindWholeBlock()
+    {
+        if (_row.Start > 0 || Frame.ExpandedLength(_blockFrames.Last) == 0)
+        {
+            return null;
+        }
+
+        (BlockRow last, int rows) = (_row, 1);
+        for (; last.Form == RowForm.Inline && last.End < _block.Count; rows++)
+        {
+            last = BlockRow.Read(_block, last.End);
+        }
+
+        bool isWhole = last.Form == RowForm.Inline && walk.Bounds.Contains(last.KeyIn(_block)) &&
+            (hidden.Length == 0 || KeyInterval.Within(hidden, new KeyInterval(Key.ToArray(), [.. last.KeyIn(_block), 0])).Length == 0);
+        return isWhole ? new WholeBlock(_blockFrames.Last, _block, rows, last) : null;
+    }
+
+    /// <summary>Goes to the last row of that block.</summary>
+    public void Pass(in WholeBlock block) => _row = block.Last;
+
     public void Dispose()
     {
         _indexFrames.Dispose();

@@ -24,6 +24,9 @@ internal sealed class RunWriter(RunTable table, bool hasFilters, bool compresses
     private readonly long _id = table.TakeId();
     private readonly RecordWriter _block = new(BlockBytes);
     private readonly RecordWriter _output = new(WriteBytes + (4 * BlockBytes), kept: 4 * WriteBytes);
+
+    // The frame of the block, if that was added whole.
+    private readonly RecordWriter _copiedFrame = new(capacity: 0);
     private readonly List<BlockPlace> _blocks = [];
     private readonly List<byte[]> _blockSeparators = [];
     private readonly List<ulong> _hashes = [];
@@ -49,15 +52,8 @@ internal sealed class RunWriter(RunTable table, bool hasFilters, bool compresses
 
     public void Add(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, bool isTombstone)
     {
-        if (_rows++ == 0)
-        {
-            _firstKey = key[..Math.Min(key.Length, BoundBytesMax)].ToArray();
-        }
-        else if (_lastRow.Form == RowForm.Reference || (long)_block.Length + key.Length + value.Length > BlockBytes)
-        {
-            EndBlock(Separators.Between(LastKey, key));
-        }
-
+        Begin(key, needsBlock: (long)_block.Length + key.Length + value.Length > BlockBytes);
+        _rows++;
         if (hasFilters)
         {
             AddToFilter(key);
@@ -65,6 +61,21 @@ internal sealed class RunWriter(RunTable table, bool hasFilters, bool compresses
 
         _tombstones += isTombstone ? 1 : 0;
         _lastRow = value.Length > InlineValueBytesMax ? WriteApart(key, value) : BlockRow.Write(_block, key, value, isTombstone ? RowForm.Tombstone : RowForm.Inline);
+    }
+
+    /// <summary>Adds the rows of a block without compressing them again. A short one is refused, so that it can join its neighbours.</summary>
+    public bool TryAdd(in WholeBlock block)
+    {
+        if (!compresses || hasFilters || block.Content.Count < BlockBytes / 2)
+        {
+            return false;
+        }
+
+        Begin(BlockRow.Read(block.Content, 0).KeyIn(block.Content), needsBlock: true);
+        _block.WriteBytes(block.Content);
+        _copiedFrame.WriteBytes(block.Frame);
+        (_rows, _lastRow) = (_rows + block.Rows, block.Last);
+        return true;
     }
 
     /// <summary>Completes and syncs the file, but not its name.</summary>
@@ -98,6 +109,18 @@ internal sealed class RunWriter(RunTable table, bool hasFilters, bool compresses
         {
             _file.Dispose();
             table.TryDelete(_id);
+        }
+    }
+
+    private void Begin(ReadOnlySpan<byte> key, bool needsBlock)
+    {
+        if (_rows == 0)
+        {
+            _firstKey = key[..Math.Min(key.Length, BoundBytesMax)].ToArray();
+        }
+        else if (needsBlock || _lastRow.Form == RowForm.Reference || _copiedFrame.Length > 0)
+        {
+            EndBlock(Separators.Between(LastKey, key));
         }
     }
 
@@ -151,8 +174,18 @@ internal sealed class RunWriter(RunTable table, bool hasFilters, bool compresses
 
     private int WriteBlock(bool mayCompress)
     {
-        int length = WriteFrame(_block.Written, mayCompress);
+        int length = _copiedFrame.Length;
+        if (length > 0)
+        {
+            Frame.Copy(_output, _copiedFrame.Written, Frame.SeedOf(_id, Bytes));
+        }
+        else
+        {
+            length = WriteFrame(_block.Written, mayCompress);
+        }
+
         _block.Clear();
+        _copiedFrame.Clear();
         return length;
     }
 

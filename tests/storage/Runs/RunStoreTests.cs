@@ -135,6 +135,22 @@ public sealed class RunStoreTests
     }
 
     [TestMethod]
+    [DataRow(1)]
+    [DataRow(2)]
+    public void FullMerges_AfterAFewChanges_KeepAllOtherBlocksIntact(int seed)
+    {
+        var random = new Random(seed);
+        var model = new RowModel(random, Keys);
+        using RunStore store = _disk.OpenStore(rangeBytes: 64 * 1024);
+        for (int i = 0; i < 30; i++)
+        {
+            store.Commit(model.NextBatch(store.Watermark, rowsMax: i < 10 ? 400 : 30));
+            store.Reclaim();
+            model.AssertHolds(store, random);
+        }
+    }
+
+    [TestMethod]
     public void Batches_InKeyOrder_AreMergedAboutOnce()
     {
         using RunStore store = _disk.OpenStore(rangeBytes: 256 * 1024);
