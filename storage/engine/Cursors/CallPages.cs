@@ -10,8 +10,10 @@ internal sealed class CallPages(KeyspaceData data, ColdReader reader, ColdNeeds 
 
     private const int MuchBytes = 256 * 1024;
 
-    /// <summary>What one run may read without being parked, and the least that a read counts. That holds its locks for well under a millisecond.</summary>
+    /// <summary>What one run may read without being parked. It holds its locks meanwhile.</summary>
     private const int AtOnceBytesMax = 128 * 1024;
+
+    /// <summary>The least that a read counts towards that.</summary>
     private const int AtOnceBytesMin = 4096;
 
     private CallTicket? _ticket;

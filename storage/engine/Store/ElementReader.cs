@@ -33,7 +33,9 @@ internal sealed class ElementReader(IStore store, HeapRoom room)
 
     /// <summary>The same if that needs no wait for the disk; otherwise null.</summary>
     public RecordState? TryReadAtOnce(KeyEntry entry, ReadOnlySpan<byte> suffix) =>
-        !store.TryGetAtOnce(RowKey(entry, entry.Elements, suffix), out byte[]? value) ? null : value is null ? default(RecordState) : entry.Elements!.Decode(value);
+        !store.TryGetAtOnce(RowKey(entry, entry.Elements, suffix), out byte[]? value) ? null
+        : value is null ? default(RecordState)
+        : entry.Elements!.Decode(value);
 
     /// <summary>A run of elements.</summary>
     /// <exception cref="StorageException">The store failed.</exception>

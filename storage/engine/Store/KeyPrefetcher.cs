@@ -72,10 +72,13 @@ internal sealed class KeyPrefetcher(KeyspaceData data, IStore store, KeyReader r
         lock (shard.Lock)
         {
             bool isCurrent = data.Resident.AdmitIfCurrent(shard, entry, version, mayEvict: false);
-            bool isPackedNow = entry.Index is not null && (isView || (mayEvict && entry is { IsCounted: true, Elements: null } && KeyPacking.IsCheapToOpen(entry)));
-            if (isPackedNow && !shard.TryPack(entry, isUnchecked: isView) && isView)
+            if (isView && entry.Index is not null && !shard.TryPack(entry, isUnchecked: true))
             {
                 shard.Drop(entry);
+            }
+            else if (mayEvict && entry is { Index: not null, Elements: null } && KeyPacking.IsCheapToOpen(entry))
+            {
+                shard.TryPack(entry);
             }
 
             if (isCurrent && mayEvict)

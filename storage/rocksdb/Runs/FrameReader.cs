@@ -23,7 +23,8 @@ internal struct FrameReader(ReadBudget? budget) : IDisposable
     /// <summary>The last frame as it is stored.</summary>
     public ArraySegment<byte> Last { readonly get; private set; }
 
-    public ArraySegment<byte> Read(IRunFile file, long id, long offset, int length) => TryFill(file, offset, length) ? Open(file, id, offset, length) : ArraySegment<byte>.Empty;
+    public ArraySegment<byte> Read(IRunFile file, long id, long offset, int length) =>
+        TryFill(file, offset, length) ? Open(file, id, offset, length) : ArraySegment<byte>.Empty;
 
     /// <summary>The same for a frame that follows the last one in its run.</summary>
     public ArraySegment<byte> ReadNext(IRunFile file, long id, long offset, int length, long fileBytes)

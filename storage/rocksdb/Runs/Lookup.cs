@@ -12,7 +12,8 @@ internal static class Lookup
         {
             for (int i = runs.Length - 1; i >= 0 && budget is not { HasStalled: true }; i--)
             {
-                if (ReadBlock(runs[i], key, hash, ref others, ref blocks) is { Count: > 0 } block && BlockRow.Seek(block, key) is var row && row.KeyIn(block).SequenceEqual(key))
+                if (ReadBlock(runs[i], key, hash, ref others, ref blocks) is { Count: > 0 } block &&
+                    BlockRow.Seek(block, key) is var row && row.KeyIn(block).SequenceEqual(key))
                 {
                     return row.Form == RowForm.Tombstone ? null : runs[i].ReadValue(block, row, ref others).ToArray();
                 }
