@@ -104,9 +104,9 @@ public sealed class MediumCollectionTests : IDisposable
     }
 
     [TestMethod]
-    public async Task EndsOfAStream_AreKeptByReaders_AndCounted()
+    public async Task EndsOfAStream_TooLongForItsHeadRow_AreKeptByReadersAndCounted()
     {
-        await using KeyspaceRunner runner = Open("XADD k #-1 f #~");
+        await using KeyspaceRunner runner = Open("XADD k #-1 f #~~~~~~");
         await UnloadAsync(runner, isFull: true);
         runner.Run("XLEN k");
         long bytes = runner.ResidentBytes;

@@ -66,7 +66,7 @@ public sealed class RestTests : IAsyncDisposable
         // Off the thread that has read them.
         await Task.Yield();
         Assert.AreEqual("*2\r\n$1\r\n1\r\n$1\r\n2\r\n", _runner.Run("MGET a b"));
-        Assert.AreEqual((0, 2), (_runner.Keyspace.Statistics.ColdCalls, Awake));
+        Assert.AreEqual((0, 0), (_runner.Keyspace.Statistics.ColdCalls, Awake));
     }
 
     /// <summary>The figures of Redis 7.0 are 176, 311, 130, 178, 158 and 134.</summary>
